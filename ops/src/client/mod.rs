@@ -68,19 +68,19 @@ impl std::error::Error for RequestRefused {}
 /// The admin API to call, and the token to send.
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct AdminTarget {
-    /// Admin URL of a member. Default: the one in ~/.config/leasehold/profile.toml, or else that of
-    /// the local member
+    /// URL of a member's admin API. Default: the URL in ~/.config/leasehold/profile.toml if that
+    /// file exists, otherwise the member on this machine
     #[arg(long, value_name = "URL", env = "LEASEHOLD_ADMIN")]
     admin: Option<String>,
-    /// Data directory of a local member, from which its address and a token are read. Default: the
-    /// one in /etc/leasehold/member.toml, or else /var/lib/leasehold
+    /// Data directory of a member on this machine, used to find the admin URL and an API token.
+    /// Default: `data_dir` in /etc/leasehold/member.toml, otherwise /var/lib/leasehold
     #[arg(long, value_name = "DIR", env = "LEASEHOLD_DATA")]
     data: Option<PathBuf>,
-    /// File that contains an API token. Default: the administrator's token in the data directory
+    /// File containing an API token. Default: the administrator's token in the data directory
     #[arg(long, value_name = "FILE", env = "LEASEHOLD_TOKEN_FILE")]
     token_file: Option<PathBuf>,
-    /// PEM file of the CA that signed the member's certificate. Default: the cluster's CA, from the
-    /// data directory
+    /// PEM file containing the CA certificate used to verify the member. Default: the cluster's CA
+    /// certificate in the data directory
     #[arg(long, value_name = "FILE", env = "LEASEHOLD_CA")]
     ca: Option<PathBuf>,
 }
@@ -133,8 +133,8 @@ impl AdminTarget {
         let text = text.with_context(|| match key {
             "--ca" => format!("--ca: cannot read {}", path.display()),
             _ => format!(
-                "--ca: missing; specify the CA that signed the certificate of {base} (`leasehold \
-                 cluster certificates --authority` prints it there)"
+                "--ca is required to verify the certificate of {base}; to get the CA certificate, \
+                 run `leasehold cluster certificates --authority` on that member"
             ),
         })?;
         let items = parse_pem(&text).filter_map(|item| match item {
@@ -176,8 +176,8 @@ impl AdminTarget {
             (Some(admin), _) => admin.to_owned(),
             (None, Some(Some(url))) => url.clone(),
             (None, Some(None)) => bail!(
-                "no member is running with the data directory {}; `systemctl status leasehold` \
-                 shows why. For another member, use --data or --admin",
+                "no member is running with the data directory {}; check `systemctl status \
+                 leasehold`. To connect to another member, use --data or --admin",
                 directory.display()
             ),
             (None, None) => ADMIN_URL.to_owned(),
@@ -361,7 +361,10 @@ impl AdminClient {
             request = request.header("expect", "100-continue");
         }
         let request = request.body(body).with_context(|| {
-            format!("--admin: `{}` is not a URL such as http://127.0.0.1:6780", self.base)
+            format!(
+                "--admin: `{}` is not a valid URL; expected a URL such as http://127.0.0.1:6780",
+                self.base
+            )
         })?;
         let request = self.agent.configure_request(request).timeout_global(deadline).build();
         let response = self.agent.run(request).map_err(|error| self.unanswered(&error))?;
@@ -375,8 +378,9 @@ impl AdminClient {
         let base = &self.base;
         if let Some(proxy) = self.agent.config().proxy() {
             return anyhow!(
-                "no response from {base} through the proxy {}:{} set in the environment: {error}; \
-                 add the member to NO_PROXY to connect directly, or check --admin and --ca",
+                "no response from {base} through the proxy {}:{} (configured in the environment): \
+                 {error}; add the member to NO_PROXY to connect directly, or check --admin and \
+                 --ca",
                 proxy.host(),
                 proxy.port()
             );
@@ -385,16 +389,17 @@ impl AdminClient {
             && error.kind() == ErrorKind::ConnectionRefused
         {
             return anyhow!(
-                "no member is running at {base}. `systemctl status leasehold` on that machine \
-                 shows why. A new machine needs `leasehold setup INTERFACE` first"
+                "no member is running at {base}; check `systemctl status leasehold` on that \
+                 machine. If this is a new installation, run `leasehold setup INTERFACE` first"
             );
         }
         let ca = match base.starts_with("https://") {
-            true => ", or specify the CA of its certificate with --ca",
+            true => ", or use --ca to specify the CA that signed the member's certificate",
             false => "",
         };
         anyhow!(
-            "no response from {base}: {error}; check --admin and that the member is running{ca}"
+            "no response from {base}: {error}; check that --admin is correct and that the member \
+             is running{ca}"
         )
     }
 
@@ -403,7 +408,8 @@ impl AdminClient {
         let document: Result<ProblemDocument, _> = response.body_mut().read_json();
         let Ok(document) = document else {
             return anyhow!(
-                "{} answered {status}; is it the admin address of a member?",
+                "{} returned HTTP status {status}; check that this is the URL of a member's admin \
+                 API",
                 self.base
             );
         };
@@ -412,7 +418,7 @@ impl AdminClient {
             text.push_str(match self.token {
                 Some(_) => "; the member does not recognize the token that was sent",
                 None => {
-                    "; run this as root on the member's machine, or specify a token with \
+                    "; run this command as root on the member's machine, or specify a token with \
                      --token-file"
                 }
             });
@@ -425,7 +431,11 @@ impl AdminClient {
 
     fn decode<T: DeserializeOwned>(&self, mut response: Response<ureq::Body>) -> Result<T> {
         response.body_mut().with_config().limit(ANSWER_LEN_MAX).read_json().with_context(|| {
-            format!("unexpected response from {}; does it run a different version?", self.base)
+            format!(
+                "unexpected response from {}; the member may be running a different Leasehold \
+                 version",
+                self.base
+            )
         })
     }
 }
@@ -506,7 +516,7 @@ mod tests {
         assert_eq!(
             missing,
             format!(
-                "--ca: missing; specify the CA that signed the certificate of {admin} (`leasehold cluster certificates --authority` prints it there)"
+                "--ca is required to verify the certificate of {admin}; to get the CA certificate, run `leasehold cluster certificates --authority` on that member"
             )
         );
     }
@@ -530,7 +540,7 @@ mod tests {
         check(
             "http://127.0.0.1:1",
             None,
-            "no member is running at http://127.0.0.1:1. `systemctl status leasehold` on that machine shows why. A new machine needs `leasehold setup INTERFACE` first",
+            "no member is running at http://127.0.0.1:1; check `systemctl status leasehold` on that machine. If this is a new installation, run `leasehold setup INTERFACE` first",
         );
         assert_eq!(escape("a b&c/é"), "a%20b%26c%2F%C3%A9");
         assert_eq!(fill("/hosts/{name}/history", "a/b"), "/hosts/a%2Fb/history");

@@ -41,8 +41,11 @@ impl Profile {
         let Profile { admin, token, authority } = self;
         let authority = authority.as_ref().map(|pem| format!("ca = '''\n{}\n'''\n", pem.trim()));
         format!(
-            "# With this file at ~/.config/leasehold/profile.toml, `leasehold` commands reach the \
-             cluster. KEEP IT SECRET.\nadmin = {admin:?}\ntoken = {token:?}\n{}",
+            "# Save this file as ~/.config/leasehold/profile.toml to give `leasehold` commands \
+             access to the cluster. KEEP IT SECRET.\n\
+             admin = {admin:?}\n\
+             token = {token:?}\n\
+             {}",
             authority.unwrap_or_default()
         )
     }
@@ -50,9 +53,9 @@ impl Profile {
 
 fn read(mut section: Section<'_>) -> Option<Profile> {
     let mut text = |key, what| section.need(key, what)?.text().map(str::to_owned);
-    let admin = text("admin", "for example, admin = \"https://dhcp-a:6780\"");
+    let admin = text("admin", "add a line such as admin = \"https://dhcp-a:6780\"");
     let token =
-        text("token", "create one on a member with `leasehold token new NAME --role admin`");
+        text("token", "to create a token, run `leasehold token new NAME --role admin` on a member");
     let authority = section.take("ca").and_then(|item| item.text().map(str::to_owned));
     section.finish();
     Some(Profile { admin: admin?.trim_end_matches('/').to_owned(), token: token?, authority })
@@ -88,7 +91,7 @@ mod tests {
             Profile::parse("p.toml", "admim = 'https://a'\ntoken = 7").expect_err("it is not");
         assert_eq!(
             error.to_string(),
-            "p.toml:1: admin: missing; for example, admin = \"https://dhcp-a:6780\"\n\
+            "p.toml:1: admin: missing; add a line such as admin = \"https://dhcp-a:6780\"\n\
              p.toml:1: admim: unknown key; did you mean `admin`? valid keys: admin, ca, token\n\
              p.toml:2: token: must be a quoted string"
         );

@@ -8,14 +8,15 @@ use std::time::Duration;
 
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
-    /// Exit after this time, with status 0 only if every client was served
+    /// Stop the demo after this duration. The exit status is 0 only if every client was served
     #[arg(long, value_name = "DURATION", value_parser = whole_seconds)]
     exit_after: Option<Duration>,
-    /// Number of clients behind the relay agent
+    /// Number of simulated clients behind the relay agent
     #[arg(long, value_name = "N", default_value_t = 200,
           value_parser = clap::value_parser!(u32).range(1..=50_000))]
     clients: u32,
-    /// Kill the leader with SIGKILL once every client is served, and let all of them renew
+    /// Once every client has a lease, kill the leader with SIGKILL and have all clients renew their
+    /// leases
     #[arg(long)]
     kill_leader: bool,
 }

@@ -23,7 +23,7 @@ pub(crate) enum Command {
 
 #[derive(Debug, Args)]
 pub(crate) struct ListArguments {
-    /// Only addresses with pending updates
+    /// Show only addresses with pending DNS updates
     #[arg(long)]
     pending: bool,
     #[command(flatten)]
@@ -56,7 +56,7 @@ fn sync(api: &AdminClient, family: Family) -> Result<()> {
     let flag = if family == Family::Ipv4 { "" } else { " --family all" };
     println!(
         "DNS updates are queued for {count} addresses; `leasehold dns list --pending{flag}` shows \
-         those that are still pending"
+         the updates that are still pending"
     );
     Ok(())
 }

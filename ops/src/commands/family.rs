@@ -45,7 +45,8 @@ impl Family {
 
 #[derive(Clone, Copy, Debug, Default, Args)]
 pub(crate) struct FamilyArgument {
-    /// The address family. Default: ipv4, unless an argument is an IPv6 address or a DUID
+    /// The address family. Default: ipv6 if another argument is an IPv6 address or a DUID,
+    /// otherwise ipv4
     #[arg(long, value_enum)]
     family: Option<Family>,
 }

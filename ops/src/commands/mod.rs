@@ -56,7 +56,7 @@ enum Command {
     Serve(serve::Arguments),
     /// Run a demo cluster with simulated clients on this machine
     Demo(demo::Arguments),
-    /// Show whether all clients are served, and what to do if not
+    /// Show whether all clients are being served, and how to fix any problems
     Status(status::Arguments),
     /// Manage the cluster and its members
     #[command(subcommand)]
@@ -89,7 +89,7 @@ enum Command {
     Subscriber(Box<subscriber::Arguments>),
     /// Explain why a client has no address
     Why(Box<why::Arguments>),
-    /// Show which addresses are held, and until when
+    /// Show which addresses are temporarily withheld from clients, and until when
     #[command(subcommand)]
     Wait(wait::Command),
     /// Show and resend dynamic DNS (DDNS) updates
@@ -100,12 +100,12 @@ enum Command {
     /// Manage API tokens
     #[command(subcommand)]
     Token(token::Command),
-    /// Convert the configuration and leases of another DHCP server
+    /// Convert another DHCP server's configuration and leases to Leasehold format
     #[command(subcommand)]
     Import(import::Command),
     /// Send leasequeries to DHCP servers
     Leasequery(Box<leasequery::Arguments>),
-    /// Create an archive for a bug report, without secrets
+    /// Create a diagnostic archive for a bug report (secrets are excluded)
     Support(support::Arguments),
     /// Print a shell completion script
     Completions {

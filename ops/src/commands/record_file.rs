@@ -16,9 +16,10 @@ use std::{iter, thread};
 /// The file of an import.
 #[derive(Debug, Args)]
 pub(crate) struct InputFile {
-    /// JSON Lines, or CSV as saved by a spreadsheet or PowerShell
+    /// The file to import, in JSON Lines or CSV format. CSV files saved by a spreadsheet or by
+    /// PowerShell are accepted
     pub(crate) file: PathBuf,
-    /// Fail if anything is left out, or if there is a warning
+    /// Exit with an error if any record is skipped or causes a warning
     #[arg(long)]
     pub(crate) strict: bool,
 }
@@ -59,13 +60,18 @@ impl InputFile {
         for warning in [checked.warnings.lines(), checked.advisories.lines()].concat() {
             eprintln!("warning: {path}: {warning}");
         }
-        ensure!(!self.strict || checked.warnings.is_empty(), "--strict: nothing was imported");
+        ensure!(
+            !self.strict || checked.warnings.is_empty(),
+            "--strict: nothing was imported because the file produced warnings"
+        );
         file.rewind()?;
         let counted = CountedReader::new(file, CommandProgress::bytes(what, Some(len)));
         let (ahead, records) = mpsc::sync_channel(AHEAD_LEN);
         let reader = thread::spawn(move || match ops_tables::records(counted, &checked) {
             Ok(records) => records
-                .map(|record| record.with_context(|| format!("{path} has changed")))
+                .map(|record| {
+                    record.with_context(|| format!("{path} changed while it was being imported"))
+                })
                 .all(|record| ahead.send(record).is_ok()),
             Err(error) => ahead.send(Err(error).context(path)).is_ok(),
         });
@@ -73,7 +79,7 @@ impl InputFile {
         let failure = iter::once_with(|| reader.join().err()).flatten();
         Ok(records
             .into_iter()
-            .chain(failure.map(|_| Err(anyhow!("the file was not read completely")))))
+            .chain(failure.map(|_| Err(anyhow!("the file could not be read to the end")))))
     }
 
     /// Opens the file. A pipe can be read only once, so it is kept in memory.
@@ -93,10 +99,10 @@ impl InputFile {
 /// The form of an export.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub(crate) enum FileFormat {
-    /// A JSON object on each line.
+    /// One JSON object per line.
     #[default]
     Jsonl,
-    /// Comma-separated values with a header.
+    /// Comma-separated values with a header row.
     Csv,
 }
 

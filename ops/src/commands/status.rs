@@ -10,7 +10,7 @@ use std::io;
 
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
-    /// Exit with status 1 unless all clients are served
+    /// Exit with status 1 if any clients cannot be served
     #[arg(long)]
     check: bool,
     #[command(flatten)]
@@ -52,7 +52,7 @@ fn text(verdict: &Verdict) -> String {
         lines.push(format!("  {detail}"));
         lines.extend(deadline.map(|at| format!("  Act before {}.", date(at))));
         lines.extend(
-            until.map(|at| format!("  This condition clears automatically at {}.", date(at))),
+            until.map(|at| format!("  This condition will clear automatically at {}.", date(at))),
         );
         lines.push(format!("  What to do: {advice}"));
     }

@@ -12,22 +12,24 @@ use std::io;
 #[derive(Debug, Args)]
 #[command(group = clap::ArgGroup::new("key").required(true))]
 pub(crate) struct Arguments {
-    /// An IPv4 or IPv6 address, a delegated prefix, or any address inside one
+    /// Look up the subscriber by IPv4 address, IPv6 address, delegated prefix, or any address
+    /// within a delegated prefix
     #[arg(long, group = "key")]
     ip: Option<Leased>,
-    /// The MAC address
+    /// Look up the subscriber by MAC address
     #[arg(long, group = "key")]
     mac: Option<String>,
-    /// The DUID
+    /// Look up the subscriber by DUID
     #[arg(long, value_name = "HEX", group = "key")]
     duid: Option<String>,
-    /// The Circuit ID or Interface-Id
+    /// Look up the subscriber by circuit-id or Interface-Id
     #[arg(long, value_name = "TEXT|0xHEX", group = "key")]
     circuit_id: Option<String>,
-    /// The Remote ID
+    /// Look up the subscriber by remote-id
     #[arg(long, value_name = "TEXT|0xHEX", group = "key")]
     remote_id: Option<String>,
-    /// Only this VPN. Default: the global address space for --ip, and otherwise all
+    /// Search only this VPN (VRF). By default, --ip searches the global address space, and all
+    /// other lookups search every VPN
     #[arg(long, value_name = "NAME")]
     vpn: Option<String>,
     /// The output format
@@ -68,16 +70,16 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
         + table("Earlier IPv6 leases", &found.history6)?;
     ensure!(
         rows > 0,
-        "no host, lease or history record has this identifier; `leasehold why` shows recent \
-         messages"
+        "no host reservation, lease or history record matches this identifier; run `leasehold \
+         why` to see the client's recent DHCP messages"
     );
     let waits =
         found.leases.iter().map(|it| &it.wait).chain(found.leases6.iter().map(|it| &it.wait));
     waits.flatten().for_each(|wait| eprintln!("{}", wait::text(wait)));
     if found.truncated {
         eprintln!(
-            "The output is truncated: `leasehold lease list` and `leasehold lease history` show \
-             everything."
+            "The output is truncated; use `leasehold lease list` and `leasehold lease history` to \
+             see all records."
         );
     }
     Ok(())

@@ -54,9 +54,9 @@ const FILES: &[(&str, &str)] = &[
 
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
-    /// The archive to write. Default: leasehold-support-TIME.tar.gz in this directory
+    /// The archive to write. Default: leasehold-support-TIME.tar.gz in the current directory
     file: Option<PathBuf>,
-    /// The member.toml to include
+    /// The member.toml file to include in the archive
     #[arg(long, value_name = "FILE", default_value = "/etc/leasehold/member.toml")]
     config: PathBuf,
     #[command(flatten)]
@@ -93,8 +93,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     }
     let missing = archive.finish().with_context(|| format!("cannot write {shown}"))?;
     println!(
-        "{shown}: written. It contains no tokens, keys or passwords, but it has your network's \
-         addresses and the log, which may identify clients: review it before you send it"
+        "{shown}: written. The archive contains no tokens, keys or passwords, but it does include \
+         your network's addresses and the log, which may identify clients. Review the archive \
+         before you send it"
     );
     for (name, reason) in missing {
         println!("the archive omits {name}: {reason}");

@@ -20,13 +20,14 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Create a token and print its secret, which cannot be shown again
+    /// Create an API token and print its secret, which cannot be shown again
     New(NewArguments),
-    /// List the tokens, without secrets
+    /// List the API tokens (secrets are not shown)
     List(ListArguments),
     /// Remove all tokens with this name, with immediate effect
     Remove(RemoveArguments),
-    /// Move the tokens from all members' token files into the cluster
+    /// Move the API tokens from each member's local token file into the cluster database, so that
+    /// they are valid on all members
     Adopt(AdoptArguments),
 }
 
@@ -37,14 +38,15 @@ pub(crate) struct NewArguments {
     /// The token's role. Each role includes the permissions of the roles listed before it
     #[arg(long, value_enum)]
     role: Permission,
-    /// The token's lifetime, such as 90d. Default: it never expires
+    /// The token's lifetime, such as 90d. Default: the token never expires
     #[arg(long, value_name = "DURATION", value_parser = ops_config::value::duration)]
     expires: Option<u32>,
-    /// Restrict the token to changing the subnets with this label, and their hosts and leases
+    /// Allow the token to change only subnets with this label, and the host reservations and leases
+    /// in those subnets
     #[arg(long)]
     label: Option<String>,
-    /// Write a profile instead: a file with the URL, token and CA, which lets `leasehold` commands
-    /// on another machine run without arguments
+    /// Write a connection profile to this file instead of printing the secret. The profile contains
+    /// the URL, token and CA certificate that `leasehold` needs to connect from another machine
     #[arg(long, value_name = "FILE")]
     profile: Option<PathBuf>,
     /// Use the secret in this file instead of generating one. This makes the command idempotent
@@ -74,7 +76,7 @@ pub(crate) struct RemoveArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct AdoptArguments {
-    /// Only show which tokens would become valid at all members
+    /// Show which tokens would become valid on all members, without changing anything
     #[arg(long)]
     check: bool,
     #[command(flatten)]
@@ -98,7 +100,10 @@ pub(crate) fn run(command: Command) -> Result<()> {
             let adoption: Adoption = AdminClient::new(&arguments.target)?.post(&path, &())?;
             print(&adoption.adopted, &arguments.output)?;
             if !adoption.left.is_empty() {
-                bail!("these tokens were not adopted:\n  {}", adoption.left.join("\n  "));
+                bail!(
+                    "these tokens were not moved into the cluster database:\n  {}",
+                    adoption.left.join("\n  ")
+                );
             }
         }
     }
@@ -144,8 +149,8 @@ fn remove(api: &AdminClient, name: &str) -> Result<()> {
         let member = cluster.members.iter().find(|member| member.id == id);
         let member = member.map_or_else(|| format!("member {id}"), |member| member.name.clone());
         println!(
-            "{member} is unreachable: the removal of `{name}` takes effect there when it \
-             reconnects"
+            "{member} is unreachable: it will continue to accept the token `{name}` until it \
+             reconnects to the cluster"
         );
     }
     Ok(())
@@ -162,9 +167,16 @@ fn write_profile(
     api.copy(AUTHORITY_PATH, &mut authority)?;
     let authority = Some(String::from_utf8(authority)?);
     let profile = Profile { admin, token: make()?, authority };
-    private_file::write(path, profile.to_toml())
-        .with_context(|| format!("cannot write {shown}; remove the token and try again"))?;
-    println!("{shown}: copy it to ~/.config/leasehold/profile.toml on the other machine");
+    private_file::write(path, profile.to_toml()).with_context(|| {
+        format!(
+            "cannot write {shown}; the token was already created, so remove it with `leasehold \
+             token remove` before trying again"
+        )
+    })?;
+    println!(
+        "{shown}: profile written; copy it to ~/.config/leasehold/profile.toml on the machine \
+         that you will connect from"
+    );
     Ok(())
 }
 

@@ -11,7 +11,8 @@ use ops_api::waits::{WAITS_PATH, WAITS6_PATH, Wait};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// List the hold-downs, with their end times and the commands that end them early
+    /// List the hold-downs (periods during which addresses cannot be assigned), showing when each
+    /// expires and the command that ends it early
     List(ListArguments),
 }
 
@@ -40,7 +41,7 @@ pub(crate) fn run(Command::List(arguments): Command) -> Result<()> {
 pub(crate) fn text(wait: &Wait) -> String {
     let Wait { kind, scope, command, statement, .. } = wait;
     let until = wait.until.map(|until| format!(" until {}", date(until))).unwrap_or_default();
-    format!("{kind}: held{until}: {scope}. If {statement}, run `{command}`")
+    format!("{kind}: on hold{until}: {scope}. If {statement}, run `{command}`")
 }
 
 impl Row for Wait {

@@ -29,26 +29,27 @@ pub(crate) struct Arguments {
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 struct ClientArguments {
-    /// The client with this MAC address, in any common notation
+    /// Diagnose the client with this MAC address, in any common notation
     #[arg(long)]
     mac: Option<String>,
-    /// The client with this client identifier
+    /// Diagnose the client with this client identifier
     #[arg(long, value_name = "HEX")]
     client_id: Option<String>,
-    /// The DHCPv6 client with this DUID
+    /// Diagnose the DHCPv6 client with this DUID
     #[arg(long, value_name = "HEX")]
     duid: Option<String>,
-    /// The clients with this circuit-id or Interface-Id
+    /// Diagnose the clients with this circuit-id or Interface-Id
     #[arg(long, value_name = "TEXT|0xHEX")]
     circuit_id: Option<String>,
-    /// The clients with this remote-id, such as that of a modem
+    /// Diagnose the clients with this remote-id, for example all clients behind one modem
     #[arg(long, value_name = "TEXT|0xHEX")]
     remote_id: Option<String>,
-    /// The clients with this subscriber-id
+    /// Diagnose the clients with this subscriber-id
     #[arg(long, value_name = "TEXT|0xHEX")]
     subscriber_id: Option<String>,
-    /// The client that has or requests this address, or a prefix that contains it. For a relay
-    /// agent's address, show the relayed messages that could not be decoded
+    /// Diagnose the client that has leased or requested this address, or a prefix containing it. If
+    /// you specify a relay agent's address, the command shows messages from that relay agent that
+    /// could not be decoded
     #[arg(long, value_parser = first_address)]
     ip: Option<IpAddr>,
 }
@@ -207,9 +208,9 @@ fn nothing_received<E: Explained>(servers: &[AskedServer], out: &mut impl Write)
     }
     writeln!(
         out,
-        "No {} from this client is known to {}. Either it has sent none recently, or its messages \
-         are not arriving: check the client and its line, then check that the relay agent \
-         forwards to all servers (`tcpdump port {}`).",
+        "No {} from this client has been recorded by {}. Either the client has not sent any \
+         recently, or its messages are not arriving: check the client and its network connection, \
+         then check that the relay agent forwards to all servers (`tcpdump port {}`).",
         E::MESSAGE,
         since.join(" and "),
         E::PORT

@@ -99,7 +99,7 @@ impl DemoClients {
         clients: u32,
     ) -> Result<DemoClients> {
         let socket = UdpSocket::bind((giaddr, 0))
-            .with_context(|| format!("the relay cannot listen on {giaddr}"))?;
+            .with_context(|| format!("the simulated relay agent cannot listen on {giaddr}"))?;
         DemoClients::new(Access::RelayAgent(giaddr, socket), servers, clients)
     }
 

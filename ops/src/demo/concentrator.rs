@@ -99,7 +99,9 @@ impl Namespace {
     }
 
     fn socket(&self, from: Ipv4Addr) -> Result<UdpSocket> {
-        self.inside(|| UdpSocket::bind((from, 0)).with_context(|| format!("cannot use {from}")))
+        self.inside(|| {
+            UdpSocket::bind((from, 0)).with_context(|| format!("cannot bind a socket to {from}"))
+        })
     }
 }
 
@@ -162,7 +164,7 @@ impl DemoConcentrator {
         let program =
             std::env::current_exe().context("cannot determine the path of this program")?;
         let program = program.with_file_name("leasehold-relay");
-        ensure!(program.exists(), "there is no {}", program.display());
+        ensure!(program.exists(), "cannot find {}", program.display());
         ensure_unused(UPLINK_NETWORK)?;
         let (device, subscribers) = (Namespace::new()?, Namespace::new()?);
         let (middle, end) = (device.0.id(), subscribers.0.id());
@@ -269,7 +271,8 @@ impl DemoConcentrator {
     pub(super) fn lose_everything(&mut self) -> Result<()> {
         self.stop();
         output(self.device.command().arg(&self.program).arg("unguard"), "leasehold-relay unguard")?;
-        fs::remove_dir_all(self.state_dir()).context("the folder of the concentrator")
+        fs::remove_dir_all(self.state_dir())
+            .context("cannot delete the concentrator's state directory")
     }
 
     /// Runs a command of `leasehold-relay` and returns what it prints.

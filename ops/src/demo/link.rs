@@ -49,6 +49,7 @@ pub(super) fn frame_socket(interface: &str, protocol: SockProtocol) -> Result<Ow
         .filter(|each| each.interface_name == interface)
         .find_map(|each| each.address?.as_link_addr().copied())
         .with_context(|| format!("there is no interface {interface}"))?;
-    bind(frames.as_raw_fd(), &address).with_context(|| format!("cannot use {interface}"))?;
+    bind(frames.as_raw_fd(), &address)
+        .with_context(|| format!("cannot bind a socket to {interface}"))?;
     Ok(frames)
 }

@@ -97,9 +97,7 @@ pub(crate) struct Plan {
 pub(crate) fn run(plan: &Plan) -> Result<()> {
     let began = Instant::now();
     if cfg!(debug_assertions) {
-        println!(
-            "note        this is a debug build, not for measuring performance; use `make bench` for that"
-        );
+        println!("note        this is a debug build; use `make bench` to measure performance");
     }
     let stop = watch_signals()?;
     let mut members = Members::new()?;
@@ -166,11 +164,11 @@ fn replace_concentrator(
     println!("allowed     traffic from {host}, which has a lease");
     let (by_hand, passes) = concentrator.passes_by_hand()?;
     ensure!(!passes, "{by_hand} has no lease, but is not blocked");
-    println!("blocked     traffic from {by_hand}, which the same host configured manually");
+    println!("blocked     traffic from {by_hand}, a manually configured address that has no lease");
     let before = concentrator.ask(&["list", "--json"])?.lines().count();
     let routes = if concentrator.servers6.is_empty() { 0 } else { concentrator.route_count()? };
     concentrator.lose_everything()?;
-    println!("killed      the concentrator, and deleted its files and its kernel table");
+    println!("killed      the concentrator, and deleted its state files and packet filter table");
     let began = Instant::now();
     concentrator.start(servers)?;
     while concentrator.ask(&["list", "--json"])?.lines().count() < before {
@@ -188,18 +186,18 @@ fn replace_concentrator(
         while concentrator.route_count()? < routes {
             ensure!(
                 began.elapsed() < ROUND_DEADLINE,
-                "the routes of the prefixes were not restored"
+                "the routes to the delegated prefixes were not restored"
             );
         }
         let seconds = began.elapsed().as_secs_f64();
-        println!("            and the routes of {routes} prefixes were restored in {seconds:.2} s");
+        println!(
+            "            and the routes to {routes} delegated prefixes were restored in \
+             {seconds:.2} s"
+        );
     }
     ensure!(concentrator.passes(host)?, "{host} is blocked after the concentrator's restart");
     println!("allowed     traffic from {host} again");
-    print!(
-        "leasequery  about {host}\n{}",
-        indented(&concentrator.ask(&["ask", &host.to_string()])?)
-    );
+    print!("leasequery  for {host}\n{}", indented(&concentrator.ask(&["ask", &host.to_string()])?));
     Ok(())
 }
 
@@ -228,12 +226,12 @@ fn show_where(members: &mut Members, concentrator: Option<&DemoConcentrator>, pl
         println!("            leasehold-relay status --state-dir {}", state_dir.display());
     }
     for process in alive {
-        println!("console     http://{}/ of {}", process.admin, process.name);
+        println!("console     http://{}/ ({})", process.admin, process.name);
         println!("            leasehold console --data {}", process.data().display());
     }
     match plan.exit_after {
-        Some(after) => println!("up          until {after:?} after startup"),
-        None => println!("up          until Ctrl-C"),
+        Some(after) => println!("up          the demo will exit {after:?} after startup"),
+        None => println!("up          press Ctrl-C to stop the demo"),
     }
 }
 
@@ -270,7 +268,7 @@ fn form_cluster(members: &mut Members, stop: &AtomicBool) -> Result<()> {
         apis.push(process.await_alive(stop)?);
         match process.role {
             Role::Server => {
-                println!("started     {} serves DHCP at {}", process.name, process.dhcp)
+                println!("started     {} as a DHCP server at {}", process.name, process.dhcp)
             }
             Role::Witness => println!("started     {} as a witness", process.name),
         }
@@ -334,13 +332,13 @@ fn renew_routers(mut routers: DemoRouters, stop: &AtomicBool) -> Result<()> {
     let before = routers.leases.clone();
     routers.round(&[MessageType::RENEW], Instant::now() + ROUND_DEADLINE, stop)?;
     ensure!(routers.leases == before, "a client got a different IPv6 address or prefix");
-    println!("            and its IPv6 address and prefix");
+    println!("            every client kept its IPv6 address and prefix");
     Ok(())
 }
 
 fn report(members: &Members, round: &Round) {
     for (server, count) in members.servers().zip(&round.by_server) {
-        println!("            {count} of them by {}", server.name);
+        println!("            {count} of them served by {}", server.name);
     }
 }
 
@@ -362,14 +360,14 @@ fn show_leasequery(clients: &mut DemoClients, members: &Members) -> Result<()> {
         let answer = loop {
             let answer = clients
                 .query(address, server.dhcp)?
-                .with_context(|| format!("{} does not answer a leasequery", server.name))?;
+                .with_context(|| format!("{} did not answer a leasequery", server.name))?;
             if answer.remote_id == expected || asked.elapsed() > KNOWN_EVERYWHERE_AFTER {
                 break answer;
             }
             std::thread::sleep(POLL);
         };
         println!(
-            "leasequery  {address} by {}: {}, client {}, {} s left, last seen {} s ago, \
+            "leasequery  {address} answered by {}: {}, client {}, {} s left, last seen {} s ago, \
              remote-id {}",
             server.name,
             answer.message_type,
@@ -380,7 +378,7 @@ fn show_leasequery(clients: &mut DemoClients, members: &Members) -> Result<()> {
         );
         ensure!(
             answer.remote_id == expected,
-            "{} reports the wrong client for {address}",
+            "{} reported the wrong client for {address}",
             server.name
         );
     }

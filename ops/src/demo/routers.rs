@@ -90,7 +90,7 @@ impl DemoRouters {
         while !waiting.is_empty() {
             let sent = Instant::now();
             ensure!(!stop.load(Ordering::Relaxed), "interrupted");
-            ensure!(sent < deadline, "not all routers were served by DHCPv6 in time");
+            ensure!(sent < deadline, "some simulated routers did not get a DHCPv6 lease in time");
             waiting.iter().try_for_each(|number| self.send(*number, message_type, began))?;
             while !waiting.is_empty() && sent.elapsed() < REPLY_TIMEOUT {
                 if let Some((number, leases)) = self.receive(message_type)

@@ -5,7 +5,7 @@ use clap::Args;
 
 /// Ends a successful command with [`Changed::STATUS`], and without a message.
 #[derive(Debug, thiserror::Error)]
-#[error("something has changed")]
+#[error("the command made, or would make, a change")]
 pub(crate) struct Changed;
 
 impl Changed {

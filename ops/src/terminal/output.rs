@@ -11,9 +11,9 @@ pub(crate) enum OutputFormat {
     /// A human-readable table.
     #[default]
     Table,
-    /// An array of objects.
+    /// A JSON array of objects.
     Json,
-    /// Comma-separated values with a header (RFC 4180).
+    /// Comma-separated values with a header row (RFC 4180).
     Csv,
 }
 

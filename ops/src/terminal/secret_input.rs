@@ -39,7 +39,7 @@ pub(crate) fn new_password(argument: &str, file: Option<&Path>) -> Result<String
     if file.is_none() {
         let again = rpassword::prompt_password("repeat the password: ");
         if again.context("cannot read the password")? != password {
-            bail!("the two passwords differ; nothing was written");
+            bail!("the passwords do not match; nothing was written");
         }
     }
     Ok(password)

@@ -21,29 +21,34 @@ use storage::{BackupSummary, check_backup};
 
 #[derive(Debug, Args)]
 pub(crate) struct RestoreArguments {
-    /// A file written by `cluster backup`, or the data directories of stopped format 5 members
+    /// A backup file created by `cluster backup`. To migrate from data format 5, you can instead
+    /// specify the data directories of the stopped members
     #[arg(value_name = "PATH", required = true)]
     pub(crate) paths: Vec<PathBuf>,
-    /// File that contains the backup's password. Default: prompt if the backup is encrypted
+    /// File containing the backup password. Default: prompt for the password if the backup is
+    /// encrypted
     #[arg(long, value_name = "FILE")]
     pub(crate) password_file: Option<PathBuf>,
-    /// member.toml of the new member, with an empty data directory
+    /// Path to the new member's member.toml. The member's data directory must be empty
     #[arg(long, value_name = "FILE", required_unless_present = "check")]
     pub(crate) config: Option<PathBuf>,
-    /// The id of the new member, which must never have been used in the cluster. Default: the one
-    /// in member.toml, or else chosen automatically
+    /// The new member's id, which must not have been used in the cluster before. Default: the id in
+    /// member.toml, or an automatically chosen id if none is set
     #[arg(long, value_name = "ID")]
     pub(crate) id: Option<NonZeroU32>,
-    /// Only verify the backup and show its contents
+    /// Verify the backup and show a summary, without restoring it
     #[arg(long)]
     pub(crate) check: bool,
-    /// The longest lease time configured after the backup, if it exceeds the longest in the backup
+    /// The longest lease time in use since the backup was taken. Needed only if you increased lease
+    /// times after the backup
     #[arg(long, value_name = "DURATION", default_value = "0s", value_parser = duration)]
     pub(crate) longest_lease: u32,
-    /// Renew the leases in the backup. Safe only if no client has released its lease since
+    /// Allow clients to renew the leases recorded in the backup. This is safe only if no client has
+    /// released its lease since the backup was taken
     #[arg(long)]
     pub(crate) renew_known_leases: bool,
-    /// Serve all clients immediately, as after `cluster resume`
+    /// Serve all clients immediately after the restore, at the risk of assigning duplicate
+    /// addresses (equivalent to running `cluster resume`)
     #[arg(long)]
     pub(crate) resume: bool,
     /// Do not ask for confirmation
@@ -72,16 +77,16 @@ pub(super) fn wait_after(restored: &Restored) -> Option<String> {
     time.extend(
         restored.ipv6_wait_until.map(|it| format!(" (IPv6: {})", display_duration(left(it)))),
     );
-    let next = "`leasehold cluster resume` ends this hold-down early";
-    (seconds > 0).then(|| format!("new clients get no address for {time}\n{next}"))
+    let next = "to serve new clients sooner, run `leasehold cluster resume`";
+    (seconds > 0).then(|| format!("new clients will not be assigned addresses for {time}\n{next}"))
 }
 
 /// Release 0.2.0 writes a well-formed but empty backup while a member waits for its data.
 pub(super) fn reject_empty(summary: BackupSummary) -> Result<BackupSummary> {
     if summary.index == 0 {
         bail!(
-            "the backup is empty: member {} had no copy of the database at the time. Use a backup \
-             from another server",
+            "the backup is empty: member {} had no copy of the database when the backup was \
+             taken. Use a backup from another server",
             summary.origin.member
         );
     }
@@ -92,8 +97,8 @@ pub(super) fn describe(summary: &BackupSummary) -> String {
     let origin = &summary.origin;
     let taken = date(origin.taken_at_seconds);
     format!(
-        "cluster {:032x}, taken by member {} on {taken}, up to log entry {}, {} records, data \
-         format {}",
+        "cluster {:032x}, backup taken by member {} on {taken}, up to log entry {}, {} records, \
+         data format {}",
         origin.cluster, origin.member, summary.index, summary.records, origin.program
     )
 }
@@ -106,7 +111,10 @@ pub(crate) fn date(seconds: u64) -> String {
 pub(crate) fn restore(arguments: &RestoreArguments) -> Result<()> {
     make_member(arguments)?;
     if let Some(path) = arguments.config.as_ref().filter(|_| !arguments.check) {
-        println!("next: run `leasehold serve --config {}`, then join new members", path.display());
+        println!(
+            "next: run `leasehold serve --config {}`, then add the other members to the cluster",
+            path.display()
+        );
     }
     Ok(())
 }
@@ -167,17 +175,18 @@ fn restore_backup(file: &Path, arguments: &RestoreArguments) -> Result<()> {
             restored => break restored?,
         }
     };
-    let wait =
-        wait_after(&restored).unwrap_or_else(|| "it is ready to serve all clients".to_owned());
+    let wait = wait_after(&restored)
+        .unwrap_or_else(|| "the member is ready to serve all clients".to_owned());
     let (id, epoch) = (config.id, restored.epoch);
-    println!("member {id} is now the only member of the cluster, in epoch {epoch}; {wait}");
+    println!("member {id} is now the only member of the cluster (epoch {epoch}); {wait}");
     if arguments.resume {
         println!("{RISK}");
     }
     if summary.origin.keys.is_none() {
         println!(
-            "the backup does not contain the cluster's keys: never start a former member again, \
-             and apply network.toml again if it has secrets"
+            "the backup does not contain the cluster's keys, so the former members cannot be \
+             notified of the restore: never start them again. If network.toml contains secrets, \
+             reapply it"
         );
     }
     Ok(())
@@ -187,17 +196,18 @@ fn restore_backup(file: &Path, arguments: &RestoreArguments) -> Result<()> {
 pub(super) fn renewals(arguments: &RestoreArguments) -> &'static str {
     match arguments.renew_known_leases {
         _ if arguments.resume => {
-            "With --resume, the member serves clients immediately, at the risk of duplicate \
+            "With --resume, the member will serve clients immediately, at the risk of duplicate \
              addresses."
         }
         false => {
-            "Until then, the member does not renew leases either: an address may have been \
-             reassigned since the backup.\nTo serve clients sooner, use `--resume` or `leasehold \
-             cluster resume`."
+            "Existing leases will not be renewed during this hold-down, because their addresses \
+             may have been reassigned since the backup.\n\
+             To serve clients sooner, use `--resume` or `leasehold cluster resume`."
         }
         true => {
-            "The member renews the leases in the backup. If one of their addresses was reassigned \
-             since the backup,\ntwo clients will have the same address."
+            "The member will renew the leases recorded in the backup. If a leased address has \
+             been reassigned since the backup,\n\
+             two clients will have the same address."
         }
     }
 }
@@ -205,14 +215,16 @@ pub(super) fn renewals(arguments: &RestoreArguments) -> &'static str {
 fn consequences(config: &MemberConfig, arguments: &RestoreArguments) -> String {
     let (id, data_dir, leases) = (config.id, config.data_dir.display(), renewals(arguments));
     format!(
-        "Member {id} becomes the only member of a new epoch of the cluster, in {data_dir}. \
-         Everything since the backup is LOST:\n\
-         leases, releases and configuration changes. All other members are removed: if they start \
-         again, they\nstop once this one is serving, and need `cluster rejoin`. If one of them is \
-         still running, DO NOT RESTORE: use it, or\n\
-         `cluster partner-down`.\n\
-         Leases granted after the backup are unknown, so no client gets a new address until the \
-         longest configured lease\n\
+        "The backup will be restored into {data_dir}, and member {id} will become the only member \
+         of the cluster.\n\
+         All lease and configuration changes made since the backup will be LOST.\n\
+         All other members will be removed. If they are started again, they will stop serving \
+         once the restored member is serving,\n\
+         and you must run `cluster rejoin` on them.\n\
+         If another member is still running, DO NOT RESTORE: keep using that member, with \
+         `cluster partner-down` if necessary.\n\
+         Leases granted after the backup are unknown, so no new addresses will be assigned until \
+         the longest configured lease\n\
          time has passed. {leases}"
     )
 }

@@ -24,7 +24,10 @@ pub(super) struct BackupFolder {
 impl BackupFolder {
     /// Creates the folder if it does not exist.
     pub(super) fn open(path: &Path, cluster: &str) -> Result<BackupFolder> {
-        ensure!(cluster.chars().all(|c| c.is_ascii_hexdigit()), "`{cluster}` is not a cluster ID");
+        ensure!(
+            cluster.chars().all(|c| c.is_ascii_hexdigit()),
+            "`{cluster}` is not a valid cluster ID"
+        );
         fs::create_dir_all(path)
             .with_context(|| format!("--into: cannot create {}", path.display()))?;
         let prefix = format!("leasehold-{cluster:.CLUSTER_DIGITS$}-");

@@ -16,7 +16,7 @@ pub(crate) struct CertificatesArguments {
     /// Print the CA certificate that browsers and Prometheus must trust, in PEM format
     #[arg(long, conflicts_with = "output")]
     authority: bool,
-    /// Permit the CA to sign certificates for this DNS name. Can be repeated
+    /// Allow the cluster's CA to sign certificates for this DNS name. Can be repeated
     #[arg(long, value_name = "NAME", conflicts_with_all = ["output", "authority"])]
     add_name: Vec<String>,
     #[command(flatten)]
@@ -43,13 +43,14 @@ pub(crate) fn run(arguments: &CertificatesArguments) -> Result<()> {
 fn add_names(api: &AdminClient, names: Vec<String>) -> Result<()> {
     let before: AuthorityNames = api.get(AUTHORITY_NAMES_PATH)?;
     if names.iter().all(|name| before.added.contains(&name.to_ascii_lowercase())) {
-        println!("unchanged: the CA already permits {}", names.join(", "));
+        println!("unchanged: the CA can already sign certificates for {}", names.join(", "));
         return Ok(());
     }
     let after: AuthorityNames = api.post(AUTHORITY_NAMES_PATH, &NewAuthorityNames { names })?;
     println!(
-        "Added names: {}.\nClients that use these names must trust the new output of `leasehold \
-         cluster certificates --authority`.",
+        "Added names: {}.\n\
+         HTTPS clients that connect using these names must trust the updated CA certificate; \
+         print it with `leasehold cluster certificates --authority`.",
         after.added.join(", ")
     );
     Ok(())
@@ -61,8 +62,9 @@ pub(super) fn note_lacking_names(api: &AdminClient) {
     let Ok(AuthorityNames { lacking, .. }) = api.get(AUTHORITY_NAMES_PATH) else { return };
     if !lacking.is_empty() {
         eprintln!(
-            "note: the cluster's CA does not permit this machine's host name. To connect over \
-             HTTPS by name, run `leasehold cluster certificates --add-name {}`",
+            "note: the cluster's CA is not permitted to sign certificates for this machine's host \
+             name. To connect over HTTPS by name, run `leasehold cluster certificates --add-name \
+             {}`",
             lacking.join(" --add-name ")
         );
     }
@@ -79,8 +81,8 @@ pub(super) fn warning(certificate: &Certificate, end: i64, now: i64) -> String {
              reload leasehold`"
         ),
         None => format!(
-            "the {port} certificate {ends} on {date}; see the certificate_not_renewed log event \
-             for the reason"
+            "the {port} certificate {ends} on {date}; the certificate_not_renewed log event \
+             explains why it was not renewed"
         ),
     }
 }
@@ -127,8 +129,8 @@ mod tests {
         check(
             None,
             86400,
-            "the admin certificate expired on 1970-01-02T00:00:00Z; see the \
-             certificate_not_renewed log event for the reason",
+            "the admin certificate expired on 1970-01-02T00:00:00Z; the certificate_not_renewed \
+             log event explains why it was not renewed",
         );
     }
 }

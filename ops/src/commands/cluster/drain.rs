@@ -36,8 +36,8 @@ impl MemberArguments {
         let member = cluster.members.iter().find(|member| member.id == id);
         if let Some(witness) = member.filter(|member| member.role == MemberRole::Witness) {
             bail!(
-                "{} is a witness, so there is nothing to drain; stop it when \
-                 `leasehold cluster can-stop` says that this is safe",
+                "{} is a witness, so there is nothing to drain; run `leasehold cluster can-stop` \
+                 to check whether it can be stopped safely",
                 witness.name
             );
         }
@@ -50,14 +50,16 @@ impl MemberArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct DrainArguments {
-    /// How long to wait until the server can be stopped. With 0s, return immediately and let the
-    /// drain continue
+    /// Maximum time to wait for the drain to complete. With 0s, the command returns immediately and
+    /// the drain continues in the background
     #[arg(long, value_name = "DURATION", default_value = "5m", value_parser = duration)]
     wait: u32,
-    /// End the drain when the server has restarted and caught up
+    /// Return the server to service automatically once it has restarted and caught up with the
+    /// cluster
     #[arg(long)]
     until_restart: bool,
-    /// Drain the server even if a relay agent or an address family has no other server
+    /// Drain the server even if it is the only server that a relay agent can reach, or the only one
+    /// serving DHCPv4 or DHCPv6
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -78,14 +80,15 @@ pub(crate) fn drain(arguments: &DrainArguments) -> Result<()> {
     super::redundancy::warn_of_unconfirmed_relays(&api, id);
     let until_restart = arguments.until_restart;
     let way_back = match until_restart {
-        true => "the server returns to service after its restart".to_owned(),
-        false => format!("`cluster undrain {id}` returns it to service"),
+        true => "the server will return to service automatically after it restarts".to_owned(),
+        false => format!("run `cluster undrain {id}` to return the server to service"),
     };
     explain(
         arguments.member.yes,
         &format!(
-            "The other servers take over the clients, the free addresses and the leadership of \
-             {name}.\nWarning: with two servers, there is no failover until the drain ends: \
+            "{name} will hand over its clients, its free addresses and any leader role to the \
+             other servers.\n\
+             Warning: in a two-server cluster, there is no failover while a server is drained; \
              {way_back}."
         ),
     )?;
@@ -108,13 +111,15 @@ pub(crate) fn undrain(arguments: &UndrainArguments) -> Result<()> {
     explain(
         arguments.member.yes,
         &format!(
-            "{name} becomes a voter again when it has caught up, and gets its share of the \
-             clients and free addresses."
+            "Once {name} has caught up with the cluster, it will become a voter again and take \
+             back its share of the clients and free addresses."
         ),
     )?;
     let body = TargetMember { member: Some(id) };
     let _: Cluster = api.post(UNDRAIN_PATH, &body)?;
-    println!("{name} is back in service; clients and free addresses are rebalanced automatically");
+    println!(
+        "{name} is back in service; clients and free addresses will be rebalanced automatically"
+    );
     Ok(())
 }
 
@@ -159,13 +164,13 @@ fn wait_until_drained(api: &AdminClient, id: u64, name: &str, timeout: Duration)
 }
 
 const DONE: &str = "done";
-const VOTE_NEEDED: &str = "its vote is still needed for a quorum";
+const VOTE_NEEDED: &str = "the server's vote is still needed for a quorum";
 
 /// The drain has ended before it was complete.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "member {0} is no longer drained: an operator undrained it, or no other server was available; \
-     see its log and the leader's"
+    "member {0} is no longer drained: either an operator ran `cluster undrain`, or no other \
+     server was available to take over; check the logs on that member and on the leader"
 )]
 struct GivenUp(u64);
 
@@ -185,7 +190,7 @@ fn progress_of(cluster: &Cluster, id: u64) -> Result<String> {
 /// Returns the next condition of a drain, as a text for the operator.
 pub(crate) fn text(drain: &Drain) -> String {
     let waits = [
-        (drain.leads, "it is still the leader".to_owned()),
+        (drain.leads, "the server is still the leader".to_owned()),
         (
             drain.buckets > 0,
             format!("transferring {} of 256 load-balancing buckets", drain.buckets),
@@ -194,7 +199,10 @@ pub(crate) fn text(drain: &Drain) -> String {
         (drain.moving_addresses > 0, "transferring free addresses and prefixes".to_owned()),
         (
             drain.unsettled_members > 0,
-            format!("waiting for {} of the members to confirm", drain.unsettled_members),
+            format!(
+                "waiting for {} of the other servers to confirm the address transfer",
+                drain.unsettled_members
+            ),
         ),
         (drain.vote_needed, VOTE_NEEDED.to_owned()),
     ];
@@ -219,8 +227,14 @@ mod tests {
         };
         let check = |drain: Drain, expected: &str| assert_eq!(text(&drain), expected);
         check(done, "done");
-        check(Drain { vote_needed: true, ..done }, "its vote is still needed for a quorum");
-        check(Drain { unsettled_members: 1, ..done }, "waiting for 1 of the members to confirm");
+        check(
+            Drain { vote_needed: true, ..done },
+            "the server's vote is still needed for a quorum",
+        );
+        check(
+            Drain { unsettled_members: 1, ..done },
+            "waiting for 1 of the other servers to confirm the address transfer",
+        );
         check(
             Drain { moving_addresses: 2, vote_needed: true, ..done },
             "transferring free addresses and prefixes",
@@ -233,6 +247,6 @@ mod tests {
             Drain { buckets: 4, owned_addresses: 3, ..done },
             "transferring 4 of 256 load-balancing buckets",
         );
-        check(Drain { leads: true, buckets: 4, ..done }, "it is still the leader");
+        check(Drain { leads: true, buckets: 4, ..done }, "the server is still the leader");
     }
 }

@@ -16,10 +16,11 @@ const RETRY_PAUSE: Duration = Duration::from_millis(500);
 
 #[derive(Debug, Args)]
 pub(crate) struct InitArguments {
-    /// Succeed without a change if this member already belongs to a cluster
+    /// Do nothing and exit successfully if this member already belongs to a cluster
     #[arg(long)]
     if_needed: bool,
-    /// Create the cluster even if members of an existing one are connecting to this member
+    /// Create a new cluster even if members of an existing cluster are trying to connect to this
+    /// member
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -32,10 +33,11 @@ pub(crate) struct InitArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct JoinArguments {
-    /// Peer address of a member of the cluster
+    /// Peer address of any existing cluster member
     #[arg(long, value_name = "HOST:PORT")]
     peer: String,
-    /// Succeed without a change, and without a token, if this member is already in that cluster
+    /// Do nothing and exit successfully if this member is already in the same cluster as --peer. No
+    /// token is needed in that case
     #[arg(long)]
     if_needed: bool,
     #[command(flatten)]
@@ -48,7 +50,7 @@ pub(crate) struct JoinArguments {
 
 #[derive(Clone, Copy, Debug, Args)]
 struct WaitArgument {
-    /// Keep trying for this long while a member is unreachable or not ready
+    /// How long to keep retrying if a member is unreachable or not ready
     #[arg(long, value_name = "DURATION", default_value = "0s", value_parser = duration)]
     wait: u32,
 }
@@ -150,7 +152,7 @@ fn check_member_with(peer: &str, cluster: &Cluster) -> Result<()> {
     if !known.any(|address| resolved.contains(&address)) {
         bail!(
             "member {member} belongs to cluster {name}, which has no member at {peer}; compare \
-             `leasehold cluster status` on both machines"
+             the output of `leasehold cluster status` on both machines"
         );
     }
     Ok(())
@@ -166,9 +168,10 @@ pub(crate) fn join_once(target: &AdminTarget, peer: String, token: String) -> Re
     match joined.handed_over {
         None => report_joined(&api, &joined.cluster),
         Some(handed) => println!(
-            "The cluster has continued without member {}. It transferred {} leases, of which {} \
-             are in conflict\n(see `lease conflicts`). Now run `leasehold cluster rejoin --peer \
-             {peer}` with the same token.",
+            "The cluster continued operating without member {}. The member has now transferred {} \
+             leases to the cluster, of which {} are in conflict\n\
+             (see `lease conflicts`). Now run `leasehold cluster rejoin --peer {peer}` with the \
+             same token.",
             joined.cluster.member, handed.records, handed.conflicts
         ),
     }

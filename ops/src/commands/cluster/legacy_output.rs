@@ -9,13 +9,14 @@ use ops_api::leases::Lease;
 use ops_api::old_names::use_hexadecimal_ids;
 
 /// The text for the operator of a cluster with legacy output.
-pub(super) const IS_ON: &str = "legacy output is on, for programs written for the pre-release version (data format 5): lease \
-     JSON has hexadecimal IDs, /v1/subnets is an array, and `config show` prints secrets to \
-     administrators. Disable it with `leasehold cluster legacy-output off`";
+pub(super) const IS_ON: &str = "legacy output is on for compatibility with programs written for \
+     the pre-release version (data format 5): IDs in lease JSON are hexadecimal, /v1/subnets \
+     returns an array, and `config show` prints secrets to administrators. Disable legacy output \
+     with `leasehold cluster legacy-output off`";
 
 #[derive(Debug, Args)]
 pub(crate) struct LegacyOutputArguments {
-    /// Whether legacy output is enabled on all members
+    /// Turn legacy output on or off for the whole cluster
     #[arg(value_enum)]
     state: Switch,
     #[command(flatten)]

@@ -16,8 +16,8 @@ pub(super) fn make_member(mut migration: Migration, arguments: &RestoreArguments
     if let Err(invalid) = ops_config::network("network.toml", migration.configuration().1) {
         // The text is not needed to serve clients, so the outage does not wait for the operator.
         println!(
-            "the configuration was migrated, but `config apply` will reject its text until this \
-             is corrected (if it has `auto_partner_down`, that is disabled until then):\n\
+            "the configuration was migrated, but `config apply` will reject it until you fix the \
+             following errors (`auto_partner_down`, if configured, is disabled until then):\n\
              {invalid}"
         );
     }
@@ -30,13 +30,16 @@ pub(super) fn make_member(mut migration: Migration, arguments: &RestoreArguments
     let is_complete = migration.is_complete();
     let restored = restore::migrate(&config, migration, arguments.statements(!is_complete)?)?;
     let wait = backup::wait_after(&restored).unwrap_or_else(|| match is_complete {
-        true => "no lease is missing, so it serves all clients immediately".to_owned(),
-        false => "it is ready to serve all clients".to_owned(),
+        true => "no leases are missing, so the member can serve all clients immediately".to_owned(),
+        false => "the member is ready to serve all clients".to_owned(),
     });
     let (id, epoch) = (config.id, restored.epoch);
-    println!("member {id} is now the only member of the cluster, in epoch {epoch}; {wait}");
+    println!("member {id} is now the only member of the cluster (epoch {epoch}); {wait}");
     println!("{}", legacy_output::IS_ON);
-    println!("never start a former member again: it would assign the same addresses");
+    println!(
+        "never start a former member again: it would assign addresses that the restored cluster \
+         is also assigning"
+    );
     Ok(())
 }
 
@@ -53,15 +56,18 @@ fn describe(migration: &Migration) -> String {
         return text;
     };
     let members = list(members);
-    text += &format!("\ndata directories of {members}, with {journal_records} unmerged changes");
+    text += &format!(
+        "\nread the data directories of {members}; their journals contain {journal_records} \
+         unmerged changes"
+    );
     if *conflicts > 0 {
         text += &format!("\n{conflicts} leases are in conflict; see `leasehold lease conflicts`");
     }
     if !missing.is_empty() {
         text += &format!(
-            "\nno current data directory of {}: leases may be missing, so the restored member \
-             waits as it would after a restore from a backup. With the directories of all \
-             members, it does not wait",
+            "\nno up-to-date data directory was provided for {}: leases may be missing, so the \
+             restored member will delay assigning addresses, as it does after a restore from a \
+             backup. To avoid this delay, provide the data directories of all members",
             list(missing)
         );
     }
@@ -79,20 +85,22 @@ fn consequences(
     arguments: &RestoreArguments,
 ) -> String {
     let beginning = format!(
-        "Member {} becomes the only member of a new epoch of the cluster, in {}.\n\
-         The former members are not notified. All of them must be stopped, and must never start \
-         again.",
+        "Member {} will become the only member of the cluster and will store its data in {}.\n\
+         The former members will not be notified. Stop all of them, and never start them again.",
         config.id,
         config.data_dir.display()
     );
     let lost = match &migration.source {
         _ if migration.is_complete() => return beginning,
-        MigrationSource::Backup(_) => "everything since the backup",
-        MigrationSource::Directories { .. } => "everything that only the missing members have",
+        MigrationSource::Backup(_) => "all changes made since the backup",
+        MigrationSource::Directories { .. } => {
+            "all changes stored only on members whose data directories are missing"
+        }
     };
     format!(
-        "{beginning}\nLOST: {lost}. No client gets a new address until the longest configured \
-         lease time has passed.\n\
+        "{beginning}\n\
+         The following will be LOST: {lost}. No new addresses will be assigned until the longest \
+         configured lease time has passed.\n\
          {}",
         backup::renewals(arguments)
     )
@@ -105,8 +113,8 @@ fn refuse_overlap(data_dir: &Path, old: &[PathBuf]) -> Result<()> {
         let old = resolved(path)?;
         if new.starts_with(&old) || old.starts_with(&new) {
             bail!(
-                "`member.data_dir` ({}) overlaps {}, which must remain unchanged; move it \
-                 elsewhere, or set `member.data_dir` to a new directory",
+                "`member.data_dir` ({}) overlaps {}, which must remain unchanged; move the old \
+                 data elsewhere, or set `member.data_dir` to a new directory",
                 data_dir.display(),
                 path.display()
             );

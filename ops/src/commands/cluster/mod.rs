@@ -49,53 +49,58 @@ use witness_secret::WitnessSecretArguments;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Create a cluster with this member
+    /// Create a new cluster, with this server as its first member
     Init(InitArguments),
     /// Print a one-time join token
     Token(AdminTarget),
-    /// Join this member to a cluster. Reads the token from standard input
+    /// Add this member to an existing cluster. Reads the join token from standard input
     Join(JoinArguments),
-    /// Rejoin under a new id, after this member was replaced, removed or rolled back. Reads the
-    /// token from standard input
+    /// Rejoin the cluster under a new member id after this member was replaced or removed, or its
+    /// data was rolled back. Reads the join token from standard input
     Rejoin(RejoinArguments),
-    /// Print a bootstrap secret that admits only one witness
+    /// Print a bootstrap secret that allows only the named witness to join the cluster
     WitnessSecret(WitnessSecretArguments),
-    /// Show the members
+    /// Show the status of the cluster and its members
     Status(StatusArguments),
-    /// Check whether a member can be stopped without affecting clients. Exits with status 1 if not
+    /// Check whether a member can be stopped without affecting clients. Exits with status 1 if it
+    /// cannot
     CanStop(CanStopArguments),
-    /// List the relay agents, and the servers that they reach
+    /// List the relay agents and show which servers receive messages from each
     Relays(RelaysArguments),
     /// Move clients and addresses away from a server before maintenance
     Drain(DrainArguments),
-    /// Continue with this member alone, because the others are permanently lost
+    /// Declare the other members permanently lost, and make this server the only member of the
+    /// cluster
     PartnerDown(PartnerDownArguments),
-    /// Release the addresses that are held after the loss of a server or after a restore, and serve
-    /// all clients
+    /// Resume full service after a server failure or a restore, without waiting for unknown leases
+    /// to expire
     Resume(ResumeArguments),
     /// Return a drained server to service
     Undrain(UndrainArguments),
-    /// Transfer the leadership to another member
+    /// Transfer leadership to another member
     Transfer(TransferArguments),
-    /// Remove a member permanently
+    /// Permanently remove a member from the cluster
     Remove(RemoveArguments),
-    /// Remove a lost member, and print the steps to replace it
+    /// Remove a permanently failed member, and print instructions for replacing it
     Replace(ReplaceArguments),
-    /// Set the address of another member, after all members have changed addresses at once
+    /// Tell this member the new peer address of another member. Use this command if the IP
+    /// addresses of all members changed at the same time
     Address(AddressArguments),
     /// Show the members' keys and certificates, and when they expire
     Certificates(CertificatesArguments),
-    /// Write a backup of all leases, hosts, settings and tokens to a file
+    /// Back up all leases, host reservations, settings and tokens to a file
     Backup(BackupArguments),
-    /// Create a cluster with one member from a backup, when no member is left
+    /// Restore a backup as a single-member cluster. Use this command only if all members have been
+    /// lost
     Restore(RestoreArguments),
-    /// Enable or disable the legacy output format. A migration from format 5 enables it
+    /// Enable or disable the legacy output format, which is enabled automatically by a migration
+    /// from data format 5
     LegacyOutput(LegacyOutputArguments),
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct StatusArguments {
-    /// Refresh every second, until Ctrl-C
+    /// Refresh the display every second until you press Ctrl-C
     #[arg(long)]
     watch: bool,
     #[command(flatten)]
@@ -106,7 +111,7 @@ pub(crate) struct StatusArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct TransferArguments {
-    /// The name or id of the new leader. Default: the cluster chooses
+    /// The name or id of the new leader. Default: chosen by the cluster
     #[arg(long, value_name = "MEMBER")]
     to: Option<NamedMember>,
     /// Do not ask for confirmation
@@ -118,7 +123,7 @@ pub(crate) struct TransferArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct RemoveArguments {
-    /// The name or id of the member
+    /// The name or id of the member to remove
     #[arg(value_name = "MEMBER")]
     member: NamedMember,
     /// Do not ask for confirmation
@@ -130,7 +135,7 @@ pub(crate) struct RemoveArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct AddressArguments {
-    /// The name or id of the member
+    /// The name or id of the member whose address has changed
     #[arg(value_name = "MEMBER")]
     member: NamedMember,
     /// The member's new peer address
@@ -170,12 +175,15 @@ pub(crate) fn run(command: Command) -> Result<()> {
                 None => None,
             };
             let heir = match to {
-                Some(id) => format!("Member {id} becomes"),
-                None => "Another member, chosen by the cluster, becomes".to_owned(),
+                Some(id) => format!("Member {id} will become"),
+                None => "A member chosen by the cluster will become".to_owned(),
             };
             explain(
                 arguments.yes,
-                &format!("{heir} the leader. Replies may be delayed briefly; no leases are lost."),
+                &format!(
+                    "{heir} the leader. DHCP replies may be delayed briefly, but no leases will \
+                     be lost."
+                ),
             )?;
             let body = TargetMember { member: to };
             let answer: Transferred = api.post(TRANSFER_PATH, &body)?;
@@ -198,8 +206,8 @@ pub(crate) fn run(command: Command) -> Result<()> {
             let (member, address) = (cluster.member, body.address);
             println!("member {member} now connects to member {id} at {address}");
             println!(
-                "next: check `leasehold cluster status`; the members record all new addresses \
-                 automatically"
+                "next: check `leasehold cluster status`; the members will record each other's new \
+                 addresses automatically"
             );
         }
         Command::Certificates(arguments) => certificates::run(&arguments)?,
@@ -233,11 +241,11 @@ fn watch(arguments: &StatusArguments) -> Result<()> {
 /// Prints how another member can join, with this role or any.
 pub(super) fn next_member(cluster: &Cluster, role: Option<&MemberRole>) -> String {
     static KINDS: [(MemberRole, &str, &str); 2] = [
-        (MemberRole::Server, "INTERFACE", "a server for the clients on this interface"),
+        (MemberRole::Server, "INTERFACE", "to add a server that serves clients on INTERFACE"),
         (
             MemberRole::Witness,
             "--witness",
-            "a witness, which lets a pair keep its quorum when a server fails",
+            "to add a witness, which lets a two-server cluster keep its quorum if one server fails",
         ),
     ];
     let own = cluster.members.iter().find(|member| member.id == cluster.member);
@@ -255,9 +263,9 @@ pub(super) fn next_member(cluster: &Cluster, role: Option<&MemberRole>) -> Strin
         .collect();
     format!(
         "On the new machine, install the package and run\n\
-         \n{commands}    # or, on a former member that is returning\n    leasehold cluster rejoin \
-         --peer {address}{id}\n\
-         \nThe command asks for this one-time token:"
+         \n{commands}    # or, to bring back a former member\n    leasehold cluster rejoin --peer \
+         {address}{id}\n\
+         \nThe command will prompt for this one-time token:"
     )
 }
 
@@ -300,9 +308,11 @@ fn wait_for_vote(api: &AdminClient, member: u64) -> String {
                 Some(own) => {
                     format!("the new member is not a voter yet: {}", unreached(&cluster, own))
                 }
-                None => "the new member will become a voter when it has caught up; see `leasehold \
-                     cluster status`"
-                    .to_owned(),
+                None => {
+                    "the new member will become a voter once it has caught up with the leader; \
+                     see `leasehold cluster status`"
+                        .to_owned()
+                }
             };
         }
         std::thread::sleep(LOOK_EVERY);
@@ -312,8 +322,9 @@ fn wait_for_vote(api: &AdminClient, member: u64) -> String {
 /// Returns the consequences of a removal, as a text for the operator.
 pub(super) fn consequences_of_removing(cluster: &Cluster, id: u64) -> String {
     let mut text = format!(
-        "{} is removed permanently: its id cannot be reused, and its data directory is \
-         no longer usable.\nAny addresses that it may have leased are held until those leases have expired.",
+        "{} will be removed permanently: its id cannot be reused, and its data directory will no \
+         longer be usable.\n\
+         Any addresses that it may have leased will be held until those leases have expired.",
         label_in(cluster, id)
     );
     let Some(member) = cluster.members.iter().find(|member| member.id == id) else { return text };
@@ -331,7 +342,9 @@ pub(super) fn consequences_of_removing(cluster: &Cluster, id: u64) -> String {
         cluster.members.iter().filter(|other| other.voter && other.id != id).collect();
     let up = others.iter().filter(|other| other.contact).count();
     if member.voter && up * 2 <= others.len() {
-        text.push_str("\nWITHOUT IT THERE IS NO QUORUM: start the other members first.");
+        text.push_str(
+            "\nWITHOUT THIS MEMBER THERE WILL BE NO QUORUM: start the other members first.",
+        );
     }
     text
 }
@@ -367,12 +380,15 @@ fn show(cluster: &Cluster, format: OutputFormat) -> Result<()> {
         }
         if cluster.rebuilding {
             println!(
-                "repair     files were damaged; this member resumes service when all other voters \
-                 have responded"
+                "repair     rebuilding damaged files; this member will resume service once it has \
+                 heard from all other voters"
             );
         }
         if let Some(until) = cluster.keeps_back_until.map(backup::date) {
-            println!("repair     leases were lost; their addresses are held until {until}");
+            println!(
+                "repair     lease records were lost because a file was damaged; the affected \
+                 addresses are held until {until}"
+            );
         }
         if cluster.conflicts > 0 {
             println!("conflicts  {}; `leasehold lease conflicts` lists them", cluster.conflicts);
@@ -381,7 +397,10 @@ fn show(cluster: &Cluster, format: OutputFormat) -> Result<()> {
             let left = removed.waits_until.saturating_sub(removed.removed);
             let left = display_duration(left);
             let (id, name) = (removed.id, &removed.name);
-            println!("removed    {id} ({name}); its addresses are free {left} after its removal");
+            println!(
+                "removed    {id} ({name}); its addresses are held for {left} from the time of \
+                 removal"
+            );
         }
         cluster.waits.iter().for_each(|wait| println!("wait       {}", super::wait::text(wait)));
         let now = jiff::Timestamp::now().as_second();
@@ -409,8 +428,8 @@ fn show(cluster: &Cluster, format: OutputFormat) -> Result<()> {
 fn beyond_limits(member: &Member) -> impl Iterator<Item = String> + use<> {
     let slow = member.slow_link_bits_per_second.map(|pace| {
         format!(
-            "a large message from {} arrived at {} kbit/s, but a cluster needs at least 1 Mbit/s; \
-             check the link's bandwidth and packet loss",
+            "the measured transfer rate from {} was {} kbit/s, but a cluster needs at least 1 \
+             Mbit/s; check the link's bandwidth and packet loss",
             member.name,
             pace / 1000
         )
@@ -424,7 +443,7 @@ fn far_away(member: &Member) -> Option<String> {
     (millis > replication_member::limits::ROUND_TRIP_WARNING_MILLIS).then(|| {
         format!(
             "the round-trip time to {} is {millis} ms, but a cluster supports at most 200 ms; if \
-             it is nearby, check its load and the link",
+             distance does not explain the delay, check the member's load and the network link",
             member.name
         )
     })
@@ -436,11 +455,11 @@ fn unreached(cluster: &Cluster, member: &Member) -> String {
     let from: Vec<&str> = from.map(|from| from.name.as_str()).collect();
     let (from, name, address) = (from.join(" and "), &member.name, &member.address);
     let next = match (member.contact, member.voter || member.drain.is_some()) {
-        (false, _) => "check the network, and that the member is running",
-        (true, true) => "check its `peer.advertise` and the firewall",
+        (false, _) => "check that the member is running and the network is working",
+        (true, true) => "check the firewall and that member's `peer.advertise` setting",
         (true, false) => {
-            "it cannot become a voter until this is fixed; check its `peer.advertise` and the \
-             firewall"
+            "the member cannot become a voter until it is reachable; check the firewall and the \
+             member's `peer.advertise` setting"
         }
     };
     format!("{from} cannot connect to {name} at {address}; {next}")
@@ -497,7 +516,10 @@ fn waits_for(cluster: &Cluster) -> String {
     let older = cluster.members.iter().filter(|member| reads(member) < newest);
     let names: Vec<&str> = older.map(|member| member.name.as_str()).collect();
     match newest > cluster.version && !names.is_empty() {
-        true => format!("; upgrades to {newest} as soon as {} can read it", names.join(" and ")),
+        true => format!(
+            "; the cluster will upgrade to format {newest} as soon as {} can read that format",
+            names.join(" and ")
+        ),
         false => String::new(),
     }
 }
@@ -554,8 +576,14 @@ mod tests {
             assert_eq!(waits_for(&cluster), expected);
         };
         check([Some(4), Some(4)], "");
-        check([Some(5), Some(4)], "; upgrades to 5 as soon as m2 can read it");
-        check([Some(5), None], "; upgrades to 5 as soon as m2 can read it");
+        check(
+            [Some(5), Some(4)],
+            "; the cluster will upgrade to format 5 as soon as m2 can read that format",
+        );
+        check(
+            [Some(5), None],
+            "; the cluster will upgrade to format 5 as soon as m2 can read that format",
+        );
         check([Some(5), Some(5)], "");
     }
 
@@ -571,7 +599,7 @@ mod tests {
     #[test]
     fn a_member_behind_a_slow_link_is_named() {
         let slow = Member { slow_link_bits_per_second: Some(120_000), ..member(2, true) };
-        assert!(beyond_limits(&slow).any(|text| text.contains("m2 arrived at 120 kbit/s")));
+        assert!(beyond_limits(&slow).any(|text| text.contains("m2 was 120 kbit/s")));
         assert_eq!(beyond_limits(&member(2, true)).count(), 0);
     }
 
@@ -602,10 +630,10 @@ mod tests {
         check(
             true,
             false,
-            "it cannot become a voter until this is fixed; check its `peer.advertise` and the firewall",
+            "the member cannot become a voter until it is reachable; check the firewall and the member's `peer.advertise` setting",
         );
-        check(true, true, "check its `peer.advertise` and the firewall");
-        check(false, true, "check the network, and that the member is running");
+        check(true, true, "check the firewall and that member's `peer.advertise` setting");
+        check(false, true, "check that the member is running and the network is working");
     }
 
     #[test]
@@ -624,11 +652,16 @@ mod tests {
         check(
             [true, true, true],
             2,
-            &["permanently", "7 free addresses of", "(member 2) are held until", "drain 2"],
+            &[
+                "permanently",
+                "7 free addresses owned by",
+                "(member 2) will be held until",
+                "drain 2",
+            ],
             &["QUORUM"],
         );
         check([true, true, false], 3, &["permanently"], &["drain 3", "QUORUM"]);
-        check([true, false, false], 2, &["WITHOUT IT THERE IS NO QUORUM"], &[]);
+        check([true, false, false], 2, &["WITHOUT THIS MEMBER THERE WILL BE NO QUORUM"], &[]);
         check([true, true, true], 9, &["permanently"], &["free addresses", "QUORUM"]);
     }
 }

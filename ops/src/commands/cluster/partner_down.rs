@@ -11,11 +11,12 @@ use ops_config::value::display_duration;
 
 #[derive(Debug, Args)]
 pub(crate) struct PartnerDownArguments {
-    /// Only show the consequences
+    /// Show what the command would do, without changing anything
     #[arg(long)]
     check: bool,
-    /// Renew known leases even though this member was isolated for longer than `cluster.mclt`. Safe
-    /// only if the others have not reassigned any address since
+    /// Renew the leases in this member's database even if the member has been isolated for longer
+    /// than `cluster.mclt`. This is safe only if the other members have not reassigned any
+    /// addresses in the meantime
     #[arg(long)]
     renew_known_leases: bool,
     /// Do not ask for confirmation
@@ -42,8 +43,8 @@ pub(crate) fn run(arguments: &PartnerDownArguments) -> Result<()> {
     confirm(arguments.yes, &consequences)?;
     assert(&api, &case, renew_known_leases)?;
     println!(
-        "member {} is restarting as the only member, in epoch {}; `cluster status` shows the mode \
-         `sole` when it is serving",
+        "member {} is restarting as the only member of the cluster (epoch {}); `cluster status` \
+         will show the mode `sole` once the member is serving clients",
         cluster.member, case.epoch
     );
     Ok(())
@@ -69,10 +70,10 @@ pub(super) fn consequences(
     let me = label_in(cluster, cluster.member);
     let names = case.others.iter().map(|other| match other.heard_seconds_ago {
         Some(seconds) => {
-            format!("\n  {}, last message {seconds} s ago", label_in(cluster, other.id))
+            format!("\n  {}, last heard from {seconds} s ago", label_in(cluster, other.id))
         }
         None => {
-            format!("\n  {}, no message since this member started", label_in(cluster, other.id))
+            format!("\n  {}, not heard from since this member started", label_in(cluster, other.id))
         }
     });
     let names = String::from_iter(names);
@@ -80,39 +81,41 @@ pub(super) fn consequences(
     wait.extend(case.ipv6_wait_seconds.map(|it| format!(" (IPv6: {})", display_duration(it))));
     let mut text = format!(
         "You confirm that these members are POWERED OFF, not just unreachable:{names}\n\
-         {me} continues as the only voter, in epoch {}, with normal lease times.\n\
-         Addresses that the others owned or may have renewed are held for {wait}.\n\
-         If another member is still serving, two clients can get the same address; the conflict is \
-         reported when it returns.\n\
-         The other members cannot simply restart: each needs `cluster rejoin`.",
+         {me} will continue as the only voter (epoch {}) and will grant normal lease times.\n\
+         Addresses that the other members owned or may have renewed will be held for {wait}.\n\
+         If another member is still serving, two clients can get the same address; the conflict \
+         will be reported when that member reconnects.\n\
+         To bring another member back, you must run `cluster rejoin` on it; restarting it is not \
+         enough.",
         case.epoch
     );
     if !case.lossy {
         text.push_str(
-            "\nDo not start the lost server where it can reach clients but not this server: it \
-             would serve them.",
+            "\nDo not start the lost server on a network where it can reach clients but cannot \
+             reach this server: both servers would assign addresses independently.",
         );
     }
     if case.lossy {
         text.push_str(&format!(
-            "\nLOSSY: the cluster had more than two members, so the others may have granted \
-             leases that {me} never saw. It was last known to\nbe {} log entries behind. \
-             Until the hold-down ends, an address whose lease has expired is not assigned, even \
-             to its last client.",
+            "\nPOSSIBLE DATA LOSS: the cluster had more than two members, so the other members \
+             may have granted leases that {me} never saw.\n\
+             At last contact, this member was {} log entries behind. Until the hold-down ends, \
+             addresses with expired leases will not be assigned, even to their previous clients.",
             case.entries_behind
         ));
     }
     if case.authority_over && renews_known {
         text.push_str(&format!(
-            "\n{me} had exceeded its time limit without a quorum, and you are asking it to \
-             renew the leases in its database. If the others\nhave reassigned one of these \
-             addresses, two clients will have the same address."
+            "\n{me} has exceeded the time limit for serving without a quorum, and you are asking \
+             it to renew the leases in its database. If the other members\n\
+             have reassigned any of the leased addresses, two clients will have the same address."
         ));
     } else if case.authority_over {
         text.push_str(&format!(
-            "\n{me} had exceeded its time limit without a quorum. Until the hold-down \
-             ends, existing leases are not renewed, and\nnew clients are not served. To serve all \
-             clients sooner, use `leasehold cluster resume`."
+            "\n{me} has exceeded the time limit for serving without a quorum. Until the hold-down \
+             ends, existing leases will not be renewed, and\n\
+             new clients will not be served. To serve all clients sooner, use `leasehold cluster \
+             resume`."
         ));
     }
     text
@@ -139,13 +142,13 @@ mod tests {
             words.iter().for_each(|word| assert!(text.contains(word), "{word}: {text}"));
             absent.iter().for_each(|word| assert!(!text.contains(word), "{word}: {text}"));
         };
-        let plain = ["member 2, last message 70 s ago", "epoch 3", "POWERED OFF"];
-        check(&case, &plain, &["LOSSY", "time limit"]);
+        let plain = ["member 2, last heard from 70 s ago", "epoch 3", "POWERED OFF"];
+        check(&case, &plain, &["DATA LOSS", "time limit"]);
         let lossy = PartnerDownCase { lossy: true, entries_behind: 17, ..case.clone() };
-        check(&lossy, &["LOSSY", "17 log entries behind"], &["time limit", "IPv6"]);
+        check(&lossy, &["DATA LOSS", "17 log entries behind"], &["time limit", "IPv6"]);
         let longer = PartnerDownCase { ipv6_wait_seconds: Some(7200), ..lossy.clone() };
         check(&longer, &["(IPv6: 2"], &[]);
         let over = PartnerDownCase { authority_over: true, ..lossy };
-        check(&over, &["LOSSY", "member 1 had exceeded its time limit"], &[]);
+        check(&over, &["DATA LOSS", "member 1 has exceeded the time limit"], &[]);
     }
 }

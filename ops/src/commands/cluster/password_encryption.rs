@@ -103,7 +103,7 @@ impl<W: Write> Write for EncryptingWriter<W> {
 
 /// The error for a stream with too many chunks, which have numbers of 32 bits.
 fn too_long() -> io::Error {
-    io::Error::other("the file is too long to be encrypted")
+    io::Error::other("the file is too large to be encrypted")
 }
 
 /// Decrypts a stream. A wrong key and a damaged chunk are errors of the kind `InvalidData`.

@@ -73,7 +73,9 @@ fn check(arguments: &CanStopArguments) -> Result<StopCheck> {
 fn check_of(api: &AdminClient, id: u64) -> Result<StopCheck> {
     let Redundancy { members, .. } = api.get(REDUNDANCY_PATH)?;
     let check = members.into_iter().find(|check| check.member == id);
-    check.with_context(|| format!("there is no member {id}; `leasehold cluster status` lists them"))
+    check.with_context(|| {
+        format!("there is no member {id}; `leasehold cluster status` lists the members")
+    })
 }
 
 /// True if the other members would have no quorum without this one. The progress of a drain still

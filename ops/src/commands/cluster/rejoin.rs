@@ -26,10 +26,11 @@ const STEPS_MAX: usize = 8;
 
 #[derive(Debug, Args)]
 pub(crate) struct RejoinArguments {
-    /// Peer address of the server that issued the token
+    /// Peer address of the server that issued the join token
     #[arg(long, value_name = "HOST:PORT")]
     peer: String,
-    /// The new id, which must never have been used. Default: chosen by the cluster
+    /// The new member id, which must not have been used in the cluster before. Default: chosen by
+    /// the cluster
     #[arg(long, value_name = "ID")]
     id: Option<NonZeroU32>,
     /// Do not ask for confirmation
@@ -49,13 +50,16 @@ pub(super) fn run(arguments: &RejoinArguments) -> Result<()> {
     let member = before.member;
     if has_quorum(&before) {
         refuse_beside_second_cluster(target)?;
-        println!("member {member} is an active member of its cluster; there is nothing to do");
+        println!(
+            "member {member} is already an active member of its cluster; there is nothing to do"
+        );
         return Ok(());
     }
     if !is_clear(&before) && before.mode != MemberMode::Silent {
         bail!(
             "member {member} is in mode {} and has not been told that it was replaced, so nothing \
-             was changed. Reconnect it to the other members; `leasehold cluster status` lists them",
+             was changed. Restore its connection to the other members, which are listed by \
+             `leasehold cluster status`",
             before.mode
         );
     }
@@ -63,9 +67,9 @@ pub(super) fn run(arguments: &RejoinArguments) -> Result<()> {
         explain(
             arguments.yes,
             &format!(
-                "Member {member} transfers its leases, and its id is removed from the cluster. It \
-                 moves its old data aside,\n\
-                 restarts, and joins under a new id."
+                "Member {member} will transfer its leases to the cluster, and its current id will \
+                 be retired. It will then move its old data aside,\n\
+                 restart, and join under a new id."
             ),
         )?;
     }
@@ -97,25 +101,26 @@ pub(crate) fn enter(target: &AdminTarget, request: &Rejoin) -> Result<()> {
         }
         if let Some(HandedOver { records, conflicts }) = step.handed_over {
             println!(
-                "member {} transferred {records} lease changes, with {conflicts} conflicts \
-                 (`leasehold lease conflicts`)\n\
-                 its old data was moved to {}",
+                "member {} transferred {records} lease changes to the cluster, with {conflicts} \
+                 conflicts (see `leasehold lease conflicts`)\n\
+                 the member's old data was moved to {}",
                 before.member,
                 step.old_data.unwrap_or_default()
             );
         }
-        println!("this machine is now member {}; member.toml needs no change", step.member);
+        println!("this machine is now member {}; you do not need to edit member.toml", step.member);
         let has_id = |cluster: &Cluster| cluster.member == step.member;
         let started = wait_for(target, START_TIMEOUT, has_id).context(
-            "the member is not responding after its restart. Check its log, and repeat this \
-             command on its machine with the same token",
+            "the member is not responding after its restart. Check its log, and run this command \
+             again on the member's machine with the same token",
         )?;
         if !has_id(&started) {
-            bail!("the member has not restarted; restart it, and repeat this command");
+            bail!("the member did not restart; restart it manually, and run this command again");
         }
     }
     bail!(
-        "every id that the cluster chose was taken by another joining member; repeat this command"
+        "cannot allocate a member id, because other members joining at the same time took each id \
+         first; run this command again"
     )
 }
 
@@ -125,8 +130,8 @@ fn name_lost_id(before: &Cluster, after: &Cluster) {
     let is_lost = after.members.iter().any(|member| member.id == id && !member.contact);
     if is_lost && before.cluster.is_none() && !before.needs_id {
         println!(
-            "member {id} is still listed, but unreachable. If that was this machine, run \
-             `leasehold cluster remove {id}`"
+            "member {id} is still listed, but unreachable. If {id} is this machine's former id, \
+             run `leasehold cluster remove {id}`"
         );
     }
 }

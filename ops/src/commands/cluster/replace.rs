@@ -19,10 +19,10 @@ const LOOK_EVERY: Duration = Duration::from_millis(250);
 
 #[derive(Debug, Args)]
 pub(crate) struct ReplaceArguments {
-    /// The name or id of the lost member
+    /// The name or id of the member to replace
     #[arg(value_name = "MEMBER")]
     member: NamedMember,
-    /// Only show the consequences
+    /// Show what the command would do, without changing anything
     #[arg(long)]
     check: bool,
     /// Do not ask for confirmation
@@ -45,7 +45,10 @@ pub(crate) fn run(arguments: &ReplaceArguments) -> Result<()> {
     let text = match &case {
         None => consequences_of_removing(&cluster, id),
         Some(case) => format!(
-            "There is no quorum without {}, so {} must continue alone.\n{}\n{}",
+            "There is no quorum without {}, so {} must continue as the only member of the \
+             cluster.\n\
+             {}\n\
+             {}",
             label(lost),
             label_in(&cluster, cluster.member),
             locked(lost, case.wait_seconds),
@@ -84,11 +87,11 @@ pub(crate) fn run(arguments: &ReplaceArguments) -> Result<()> {
 fn lost_member(cluster: &Cluster, id: u64) -> Result<&Member> {
     let member = cluster.members.iter().find(|member| member.id == id);
     let member = member.with_context(|| {
-        format!("there is no member {id}; `leasehold cluster status` lists them")
+        format!("there is no member {id}; `leasehold cluster status` lists the members")
     })?;
     if member.contact || id == cluster.member {
         bail!(
-            "{} is still reachable. To replace it anyway, join the new member \
+            "{} is still reachable. To replace it anyway, add the new member to the cluster \
              first, then run `leasehold cluster drain {id}` and `leasehold cluster remove {id}`",
             label(member)
         );
@@ -103,7 +106,9 @@ pub(super) fn locked(member: &Member, wait_seconds: u64) -> String {
     let until = until.to_zoned_datetime(jiff::tz::TimeZone::system()).strftime("%H:%M %Z on %F");
     match member.free_addresses {
         0 => format!("{} has no free addresses.", label(member)),
-        free => format!("{free} free addresses of {} are held until {until}.", label(member)),
+        free => {
+            format!("{free} free addresses owned by {} will be held until {until}.", label(member))
+        }
     }
 }
 
@@ -147,7 +152,10 @@ mod tests {
     fn locked_addresses_are_counted_with_their_end() {
         let member = Member { id: 2, name: "b".into(), free_addresses: 7, ..Member::default() };
         let text = locked(&member, 3600);
-        assert!(text.starts_with("7 free addresses of b (member 2) are held until "), "{text}");
+        assert!(
+            text.starts_with("7 free addresses owned by b (member 2) will be held until "),
+            "{text}"
+        );
         let none = Member { free_addresses: 0, ..member };
         assert_eq!(locked(&none, 3600), "b (member 2) has no free addresses.");
     }

@@ -10,15 +10,17 @@ use ops_api::waits::{RESUME_COMMAND, RESUME_PATH, Resume, WaitPage};
 use std::collections::BTreeSet;
 
 /// What a resumption does, and what the operator risks.
-pub(super) const RISK: &str = "After service resumes, renewing clients keep their addresses, and new clients get addresses \
-     that do not answer a ping.\nA device that is asleep or ignores pings may have a lease \
-     unknown to this cluster. Two clients may then have the same address.\nIPv6 addresses and \
-     prefixes are not probed. If one is assigned to a second client, the first loses it at its \
-     next Renew,\nand `leasehold lease conflicts` shows both.";
+pub(super) const RISK: &str = "After service resumes, renewing clients keep their addresses, and \
+     new clients are assigned addresses after a ping check.\n\
+     A device that is asleep or ignores pings may have a lease unknown to this cluster. Two \
+     clients may then have the same address.\n\
+     IPv6 addresses and prefixes are not probed. If an address or prefix is assigned twice, the \
+     first client loses it at its next Renew,\n\
+     and `leasehold lease conflicts` shows both clients.";
 
 #[derive(Debug, Args)]
 pub(crate) struct ResumeArguments {
-    /// Only show the consequences
+    /// Show what the command would do, without changing anything
     #[arg(long)]
     check: bool,
     /// Do not ask for confirmation
@@ -33,13 +35,14 @@ pub(crate) fn run(arguments: &ResumeArguments) -> Result<()> {
     let cluster: Cluster = api.get(CLUSTER_PATH)?;
     if let Some(first) = cluster.waits.iter().find(|wait| wait.command != RESUME_COMMAND) {
         bail!(
-            "cannot resume without a quorum; resolve this hold-down first:\n{}",
+            "cannot resume without a quorum; first end the following hold-down:\n{}",
             wait::text(first)
         );
     }
     if cluster.waits.is_empty() {
         println!(
-            "member {} is not holding addresses for a lost server or lost leases: nothing to do",
+            "member {} is not holding back any addresses as a result of a server failure or \
+             missing lease data: nothing to do",
             cluster.member
         );
         return Ok(());
@@ -54,8 +57,12 @@ pub(crate) fn run(arguments: &ResumeArguments) -> Result<()> {
     confirm(arguments.yes, &consequences)?;
     let left: WaitPage = api.post(RESUME_PATH, &Resume { applied_index: cluster.applied_index })?;
     match &left.items[..] {
-        [] => println!("service resumed; check for duplicates with `leasehold lease conflicts`"),
-        [first, ..] => bail!("a new hold-down has started in the meantime:\n{}", wait::text(first)),
+        [] => println!(
+            "service resumed; check for duplicate addresses with `leasehold lease conflicts`"
+        ),
+        [first, ..] => {
+            bail!("a new hold-down started while this command was running:\n{}", wait::text(first))
+        }
     }
     Ok(())
 }

@@ -20,20 +20,21 @@ pub(crate) struct BackupArguments {
     /// The file to write, which must not exist yet, or `-` for standard output
     #[arg(required_unless_present = "into")]
     file: Option<PathBuf>,
-    /// Write to this directory, with the cluster ID and the time in the file name
+    /// Write the backup to this directory, using a file name that includes the cluster ID and a
+    /// timestamp
     #[arg(long, value_name = "DIR", conflicts_with = "file")]
     into: Option<PathBuf>,
     /// With --into: keep only the newest N backups of this cluster in the directory
     #[arg(long, value_name = "N", conflicts_with = "file")]
     keep: Option<NonZeroUsize>,
-    /// File that contains the password for encrypting the backup. Default: prompt
+    /// File containing the password used to encrypt the backup. Default: prompt for a password
     #[arg(long, value_name = "FILE")]
     password_file: Option<PathBuf>,
-    /// Do not encrypt, and omit the cluster's keys. Secrets in the configuration cannot be restored
-    /// from such a backup
+    /// Write an unencrypted backup that omits the cluster's keys. Secrets in the configuration
+    /// cannot be restored from such a backup
     #[arg(long, conflicts_with = "password_file")]
     no_password: bool,
-    /// Omit the lease history
+    /// Omit the lease history from the backup
     #[arg(long)]
     without_history: bool,
     #[command(flatten)]
@@ -58,7 +59,7 @@ pub(crate) fn run(arguments: &BackupArguments) -> Result<()> {
     }?;
     // The backup is valid even if this fails, as it does at a member of an older release.
     if let Err(error) = api.post_for_nothing(BACKUP_REPORT_PATH, &BackupReport { kind }) {
-        eprintln!("warning: the member's metrics will not show this backup: {error:#}");
+        eprintln!("warning: cannot record this backup in the member's metrics: {error:#}");
     }
     Ok(())
 }
@@ -103,7 +104,10 @@ fn to_file(api: &AdminClient, arguments: &BackupArguments, path: &Path) -> Resul
 /// The backup passes through a temporary file, so that nothing is written before it is verified.
 fn to_standard_output(api: &AdminClient, arguments: &BackupArguments) -> Result<()> {
     if io::stdout().is_terminal() {
-        bail!("a backup is binary data; redirect standard output, or specify a file");
+        bail!(
+            "cannot write a binary backup to a terminal; redirect standard output, or specify a \
+             file"
+        );
     }
     let folder = tempfile::tempdir().context("cannot create a temporary directory; set TMPDIR")?;
     let part = folder.path().join("backup");
@@ -124,7 +128,8 @@ fn download(api: &AdminClient, arguments: &BackupArguments, path: &Path) -> Resu
         false => {
             let file = arguments.password_file.as_deref();
             let password = secret_input::new_password("--password-file", file).context(
-                "a backup contains the cluster's keys and needs a password, or --no-password",
+                "a backup contains the cluster's keys and needs a password (use --no-password to \
+                 omit the keys instead)",
             )?;
             Encryption::for_version(api.get::<Status>(CLUSTER_PATH)?.version, password)?
         }
@@ -139,8 +144,9 @@ fn keys_note(arguments: &BackupArguments) -> &'static str {
     match arguments.no_password {
         false => "the backup is encrypted, and cannot be restored without the password",
         true => {
-            "the backup does not contain the cluster's keys: after a restore, secrets must be \
-             applied again, and former members are not notified"
+            "the backup does not contain the cluster's keys: after a restore, you must reapply \
+             any secrets in the configuration, and the former members will not be told to stop \
+             serving"
         }
     }
 }

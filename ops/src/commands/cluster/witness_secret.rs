@@ -7,9 +7,9 @@ use std::path::PathBuf;
 
 #[derive(Debug, Args)]
 pub(crate) struct WitnessSecretArguments {
-    /// The name of the witness in `bootstrap.members`
+    /// The name of the witness, as listed in `bootstrap.members`
     name: String,
-    /// File that contains the cluster's bootstrap secret
+    /// File containing the cluster's bootstrap secret
     #[arg(long, value_name = "FILE")]
     secret_file: PathBuf,
 }
@@ -23,7 +23,8 @@ pub(super) fn run(
     let secret = BootstrapSecret::parse(&text).map_err(|reason| anyhow!("{path}: {reason}"))?;
     ensure!(
         !secret.is_derived(),
-        "{path} contains a witness secret; use the secret file of a server"
+        "{path} contains a witness secret; specify the bootstrap secret file from one of the \
+         servers instead"
     );
     println!("{}", secret.key_of(name));
     Ok(())

@@ -33,28 +33,30 @@ const ANY: &str = "any";
 pub(crate) enum Command {
     /// Validate configuration files offline
     Check {
-        /// network.toml, several files, or a directory; a member.toml with --member
+        /// The configuration to validate: one or more network configuration files, or a directory
+        /// of *.toml files. With --member, specify a member.toml file
         #[arg(required = true)]
         files: Vec<PathBuf>,
-        /// Validate the file as a member.toml
+        /// Validate a member configuration (member.toml) instead of a network configuration
         #[arg(long)]
         member: bool,
     },
-    /// Show what a configuration would change
+    /// Compare configuration files with the active configuration
     Diff(DiffArguments),
     /// Apply a configuration to the cluster
     Apply(ApplyArguments),
     /// Print the active configuration, or an earlier revision
     Show(ShowArguments),
-    /// List the revisions, newest first, or show what one of them changed
+    /// List the configuration revisions, newest first, or show the changes made in one revision
     History(HistoryArguments),
-    /// Roll back to an earlier revision
+    /// Roll back the configuration to an earlier revision
     Rollback(RollbackArguments),
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct DiffArguments {
-    /// network.toml, several files, or a directory
+    /// The configuration to compare: one or more files, such as network.toml, or a directory of
+    /// *.toml files
     #[arg(required = true)]
     files: Vec<PathBuf>,
     #[command(flatten)]
@@ -65,14 +67,16 @@ pub(crate) struct DiffArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct ApplyArguments {
-    /// network.toml, several files, or a directory of *.toml files
+    /// The configuration to apply: one or more files, such as network.toml, or a directory of
+    /// *.toml files
     #[arg(required = true)]
     files: Vec<PathBuf>,
-    /// The revision that the files are based on, or `any` to replace whichever is active. Default:
-    /// the revision in the first line, as written by `config show`
+    /// The configuration revision that the files are based on, or `any` to overwrite the active
+    /// revision unconditionally. Default: the revision that `config show` recorded in the first
+    /// line of the file
     #[arg(long, value_name = "REVISION")]
     replaces: Option<String>,
-    /// Only show the effect on clients
+    /// Show how the change would affect clients, without applying it
     #[arg(long)]
     check: bool,
     #[command(flatten)]
@@ -85,7 +89,7 @@ pub(crate) struct ApplyArguments {
 
 #[derive(Debug, Args)]
 struct ChangeArguments {
-    /// A description of the change, for the history
+    /// A description of the change, recorded in the configuration history
     #[arg(long, short, value_name = "TEXT", default_value = "")]
     message: String,
     /// Do not ask for confirmation
@@ -95,14 +99,14 @@ struct ChangeArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct ShowArguments {
-    /// Also print secrets. By default they are shown as "…", which `config apply` reads as
-    /// "unchanged"
+    /// Include secrets in the output. By default, each secret is replaced with "…", which tells
+    /// `config apply` to keep the current value
     #[arg(long)]
     secrets: bool,
     /// Hide secrets, even if legacy output is enabled
     #[arg(long, conflicts_with = "secrets")]
     no_secrets: bool,
-    /// Print this revision
+    /// Print this revision instead of the active configuration
     #[arg(long, value_name = "N")]
     revision: Option<u64>,
     #[command(flatten)]
@@ -111,7 +115,7 @@ pub(crate) struct ShowArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct HistoryArguments {
-    /// Show what this revision changed
+    /// Show the changes made in this revision
     revision: Option<u64>,
     #[command(flatten)]
     output: Output,
@@ -163,7 +167,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
             }
             let (_, text) = ops_config::split_heading(&text);
             if ops_config::without_secrets(text) != text {
-                eprintln!("secrets are not compared");
+                eprintln!("note: secrets are not compared with those in the active configuration");
             }
             return arguments.exit_code.conclude(!difference.is_empty());
         }
@@ -209,7 +213,7 @@ fn warn_of_effect6(api: &AdminClient, text: &str) {
                 eprintln!("{}", describe_effect(&effect));
             }
         }
-        Err(error) => eprintln!("the effect on leases is unknown: {error:#}"),
+        Err(error) => eprintln!("cannot determine how the change would affect leases: {error:#}"),
     }
 }
 
@@ -308,13 +312,14 @@ fn confirm_replacement(arguments: &ApplyArguments, text: &str, running: &Config)
             return Ok(());
         }
         bail!(
-            "{files}: does not state the revision that it is based on, so nothing was changed. \
-             The active revision is {in_force}. Start from the output of `leasehold config show`, \
-             or add --replaces {}, or --replaces {ANY}",
+            "{files}: cannot tell which revision this configuration is based on, so nothing was \
+             changed. The active revision is {in_force}. Make your edits to the output of \
+             `leasehold config show`, or add --replaces {} or --replaces {ANY} to overwrite the \
+             active revision",
             entry.revision
         );
     }
-    confirm(false, &format!("{difference}\nThis replaces revision {in_force}."))
+    confirm(false, &format!("{difference}\nYour configuration will replace revision {in_force}."))
 }
 
 /// Asks for confirmation if leases end.
@@ -338,26 +343,29 @@ pub(super) fn describe_effect(effect: &ConfigEffect) -> String {
     let mut text = match leases_ended + leases_not_renewed {
         0 => "No active leases are affected.".to_owned(),
         _ => format!(
-            "{leases_ended} ACTIVE LEASES WILL BE LOST: their clients lose their addresses at the \
-             next renewal.\n{leases_not_renewed} more will not be renewed, because their \
-             addresses are now reserved for other clients."
+            "{leases_ended} ACTIVE LEASES WILL BE REVOKED: the clients will lose their addresses \
+             at the next renewal.\n\
+             {leases_not_renewed} other leases will not be renewed, because their addresses are \
+             now reserved for other clients."
         ),
     };
     for pool in pools.iter().chain(pools6) {
-        let vpn = pool.vpn.as_ref().map(|vpn| format!(" of VPN {vpn}")).unwrap_or_default();
+        let vpn = pool.vpn.as_ref().map(|vpn| format!(" in VPN {vpn}")).unwrap_or_default();
         let range = pool.pool.as_deref().unwrap_or("reserved addresses outside pools");
         text.push_str(&format!(
-            "\n  {range} in {}{vpn}: {} lost, {} not renewed",
+            "\n  {range} in {}{vpn}: {} leases will be revoked, {} will not be renewed",
             pool.subnet, pool.leases_ended, pool.leases_not_renewed
         ));
     }
     if *addresses_freed > 0 || pools6.is_empty() {
-        text.push_str(&format!("\n{addresses_freed} addresses become free for new clients."));
+        text.push_str(&format!(
+            "\n{addresses_freed} addresses will become available to new clients."
+        ));
     }
     if let Some(seconds) = prefixes_wait_seconds {
         text.push_str(&format!(
-            "\nNew prefixes that overlap a lease of a different length are blocked until it \
-             expires, at the latest in {}.",
+            "\nA new prefix that overlaps a leased prefix of a different length cannot be \
+             delegated until that lease expires, which will take at most {}.",
             ops_config::value::display_duration((*seconds).into())
         ));
     }
@@ -422,7 +430,9 @@ fn rollback(arguments: &RollbackArguments) -> Result<()> {
     let path = &format!("{CONFIG_ROLLBACK_PATH}?dry_run=true");
     let ConfigOutcome { effect, .. } = api.post(path, &body)?;
     let effect = describe_effect(&effect);
-    let said = format!("{difference}\nThis rolls back to revision {number}. {effect}");
+    let said = format!(
+        "{difference}\nThe configuration will be rolled back to revision {number}. {effect}"
+    );
     confirm(change.yes, &said)?;
     let outcome: ConfigOutcome = api.post(CONFIG_ROLLBACK_PATH, &body)?;
     println!("revision {number}: applied as revision {}", outcome.revision);
@@ -458,8 +468,8 @@ fn warn_of_members(settings: &Settings, members: impl IntoIterator<Item = (Strin
     for (name, address) in members {
         if settings.in_pool(VpnAddress::global(address)) {
             eprintln!(
-                "warning: a pool includes {address}, the address of member {name}, which is never \
-                 assigned; add exclude = [\"{address}\"] to its subnet"
+                "warning: a pool includes {address}, the address of member {name}; this address \
+                 will never be assigned to a client. Add exclude = [\"{address}\"] to the subnet"
             );
         }
     }

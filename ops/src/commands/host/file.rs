@@ -15,11 +15,11 @@ use std::io::{self, BufWriter};
 pub(crate) struct ImportArguments {
     #[command(flatten)]
     input: InputFile,
-    /// Overwrite existing hosts that differ from the file
+    /// Overwrite existing host reservations that differ from those in the file
     #[arg(long)]
     replace: bool,
-    /// How to read spaces in a circuit-id cell. Default: decide for each cell, and warn if it is
-    /// ambiguous
+    /// How to interpret spaces in the circuit-id column of a CSV file. Default: detect this
+    /// separately for each cell, and warn about ambiguous cells
     #[arg(long, value_enum, value_name = "MODE")]
     circuit_id_spaces: Option<Spaces>,
     #[command(flatten)]
@@ -28,9 +28,9 @@ pub(crate) struct ImportArguments {
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Spaces {
-    /// Spaces separate circuit-ids.
+    /// Treat spaces as separators between circuit-ids.
     Split,
-    /// Each cell is one circuit-id.
+    /// Treat each cell as a single circuit-id, including any spaces.
     Keep,
 }
 
@@ -88,12 +88,12 @@ pub(super) fn import(arguments: &ImportArguments) -> Result<()> {
 fn advice_after(error: &anyhow::Error, first_line: u64) -> String {
     match error.is::<RequestRefused>() {
         true => format!(
-            "the hosts before line {first_line} were imported, and the rest were not; fix the \
-             cause and import the file again"
+            "the hosts before line {first_line} were imported, but the rest were not; fix the \
+             error and import the file again"
         ),
         false => format!(
-            "the hosts before line {first_line} were imported, and later ones may be missing; \
-             import the file again, which skips hosts that are unchanged"
+            "the hosts before line {first_line} were imported, but the rest may not have been; \
+             import the file again (hosts that were already imported will be skipped)"
         ),
     }
 }
@@ -114,7 +114,8 @@ pub(super) fn export(arguments: &ExportArguments) -> Result<()> {
         for host in page.items {
             ensure!(
                 has_ipv6 || host.ipv6().is_none(),
-                "a host was given IPv6 settings during the export; export again"
+                "IPv6 settings were added to a host reservation during the export; run the export \
+                 again"
             );
             // Only this cluster knows the version.
             file.write(&HostEntry { version: None, ..host })?;

@@ -15,7 +15,7 @@ use std::io;
 
 #[derive(Debug, Args)]
 pub(crate) struct HistoryArguments {
-    /// The name of the host, which may have been removed
+    /// The name of a current or removed host reservation
     name: String,
     #[command(flatten)]
     output: Output,
@@ -25,9 +25,9 @@ pub(crate) struct HistoryArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct RollbackArguments {
-    /// The name of the host. A removed host is restored
+    /// The name of the host reservation. If the reservation was removed, it is recreated
     name: String,
-    /// A revision number from `host history`
+    /// The revision to restore, as listed by `host history`
     revision: u64,
     #[command(flatten)]
     target: AdminTarget,

@@ -24,39 +24,42 @@ const PAGE_LEN: usize = 5000;
 pub(crate) enum Command {
     /// Add a host reservation
     Add(ChangeArguments),
-    /// Change a host. Other values are kept, and `""` removes a value
+    /// Change a host reservation. Settings that you do not specify are unchanged; pass `""` to
+    /// clear a setting
     Set {
         #[command(flatten)]
         arguments: ChangeArguments,
-        /// Free the host's addresses immediately, because the old device no longer uses them
+        /// Free the addresses leased to the previous device immediately. Use this only if that
+        /// device is no longer using them
         #[arg(long)]
         now: bool,
     },
-    /// Show a host as JSON
+    /// Show a host reservation as JSON
     Show(ShowArguments),
-    /// List hosts
+    /// List host reservations
     List(ListArguments),
-    /// Remove a host. Its client keeps its address until it renews
+    /// Remove a host reservation. The client keeps the address until its next renewal
     Remove {
         #[command(flatten)]
         arguments: NameArguments,
-        /// Free the host's addresses immediately, because the device no longer uses them
+        /// Free the host's addresses immediately. Use this only if the device is no longer using
+        /// them
         #[arg(long)]
         now: bool,
     },
-    /// List the changes to a host, with their authors and times
+    /// List the changes to a host reservation, showing who made each change and when
     History(HistoryArguments),
-    /// Restore an earlier revision of a host
+    /// Restore an earlier revision of a host reservation
     Rollback(RollbackArguments),
-    /// Import hosts from a file. Importing the same file again changes nothing
+    /// Import host reservations from a file. Importing the same file again changes nothing
     Import(ImportArguments),
-    /// Print all hosts as a file for `host import`
+    /// Print all host reservations in a format that `host import` can read
     Export(ExportArguments),
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct NameArguments {
-    /// The name of the host
+    /// The name of the host reservation
     name: String,
     #[command(flatten)]
     target: AdminTarget,
@@ -64,9 +67,9 @@ pub(crate) struct NameArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct ShowArguments {
-    /// The name of the host
+    /// The name of the host reservation
     name: String,
-    /// Show this revision from `host history`. Default: the current one
+    /// The revision to show, as listed by `host history`. Default: the current revision
     #[arg(long, value_name = "NUMBER")]
     revision: Option<u64>,
     #[command(flatten)]
@@ -75,35 +78,36 @@ pub(crate) struct ShowArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct ChangeArguments {
-    /// The name of the host
+    /// The name of the host reservation
     name: String,
     #[command(flatten)]
     keys: KeyArguments,
-    /// The name of the VPN (VRF) in network.toml
+    /// The VPN (VRF) that the reservation belongs to, as named in network.toml
     #[arg(long)]
     vpn: Option<String>,
-    /// Restrict the reservation to the link of this subnet, such as 10.20.0.0/16. Default: all
-    /// links
+    /// Apply the reservation only to clients on the same link as this subnet, such as 10.20.0.0/16.
+    /// Default: all links
     #[arg(long, value_name = "PREFIX")]
     subnet: Option<String>,
-    /// Restrict the reservation to the link of this IPv6 subnet. --subnet also accepts an IPv6
-    /// subnet
+    /// Apply the reservation only to clients on the same link as this IPv6 subnet. You can also
+    /// pass an IPv6 subnet to --subnet
     #[arg(long, value_name = "PREFIX")]
     subnet6: Option<String>,
-    /// An address to reserve, at most one per subnet. Can be repeated. Addresses of the other
-    /// family are kept. `""` removes the IPv4 addresses, and `::` the IPv6 addresses
+    /// An address to reserve (at most one per subnet). Can be repeated. Setting IPv4 addresses
+    /// leaves the IPv6 addresses unchanged, and vice versa. Pass `""` to remove the IPv4 addresses,
+    /// or `::` to remove the IPv6 addresses
     #[arg(long, value_name = "ADDRESS")]
     address: Vec<String>,
-    /// An IPv6 prefix that is delegated to the host. Can be repeated
+    /// An IPv6 prefix to delegate to the host. Can be repeated
     #[arg(long)]
     prefix: Vec<String>,
-    /// The host name, for option 12 and DNS
+    /// The host name to send in option 12 and use in DNS updates
     #[arg(long, value_name = "NAME")]
     hostname: Option<String>,
-    /// The boot file
+    /// The boot file name for network booting
     #[arg(long, value_name = "FILE")]
     boot_file: Option<String>,
-    /// The boot file for iPXE, when the firmware has chain-loaded it
+    /// The boot script URL to send to iPXE after the firmware has chain-loaded iPXE
     #[arg(long, value_name = "URL")]
     boot_script: Option<String>,
     /// The lease time, such as 7d or infinite
@@ -115,23 +119,23 @@ pub(crate) struct ChangeArguments {
     /// The address of the boot server
     #[arg(long, value_name = "ADDRESS")]
     next_server: Option<String>,
-    /// An option as in network.toml, such as domain-name=example.net or routers=["10.0.0.1"]. Can
-    /// be repeated
+    /// A DHCP option in network.toml syntax, such as domain-name=example.net or
+    /// routers=["10.0.0.1"]. Can be repeated
     #[arg(long = "option", value_name = "NAME=VALUE")]
     options: Vec<String>,
     /// A DHCPv6 option, such as aftr-name=aftr.example.net. Can be repeated
     #[arg(long = "option6", value_name = "NAME=VALUE")]
     options6: Vec<String>,
-    /// A class that the host belongs to. Can be repeated
+    /// A client class that the host belongs to. Can be repeated
     #[arg(long = "class", value_name = "NAME")]
     classes: Vec<String>,
-    /// Whether the host is denied an address
+    /// Whether to block the host from obtaining an address
     #[arg(long, value_name = "true|false", num_args = 0..=1, default_missing_value = "true")]
     blocked: Option<bool>,
     /// A free-form note
     #[arg(long, value_name = "TEXT")]
     note: Option<String>,
-    /// A label. Can be repeated
+    /// A label to attach to the host reservation. Can be repeated
     #[arg(long = "label", value_name = "LABEL")]
     labels: Vec<String>,
     #[command(flatten)]
@@ -141,25 +145,25 @@ pub(crate) struct ChangeArguments {
 /// The keys of a host. Each may be given several times.
 #[derive(Debug, Default, Args)]
 pub(crate) struct KeyArguments {
-    /// MAC address
+    /// The client's MAC address
     #[arg(long, value_name = "ADDRESS")]
     mac: Vec<String>,
-    /// Client identifier in hexadecimal
+    /// The client identifier (option 61), in hexadecimal
     #[arg(long, value_name = "HEX")]
     client_id: Vec<String>,
-    /// Agent Circuit ID: text, or hexadecimal after 0x
+    /// Agent Circuit ID, as text or as hexadecimal with a 0x prefix
     #[arg(long, value_name = "ID")]
     circuit_id: Vec<String>,
-    /// Agent Remote ID: text, or hexadecimal after 0x
+    /// Agent Remote ID, as text or as hexadecimal with a 0x prefix
     #[arg(long, value_name = "ID")]
     remote_id: Vec<String>,
-    /// Subscriber-ID: text, or hexadecimal after 0x
+    /// Subscriber-ID, as text or as hexadecimal with a 0x prefix
     #[arg(long, value_name = "ID")]
     subscriber_id: Vec<String>,
-    /// Relay Agent Identifier: text, or hexadecimal after 0x
+    /// Relay Agent Identifier, as text or as hexadecimal with a 0x prefix
     #[arg(long, value_name = "ID")]
     relay_id: Vec<String>,
-    /// DUID of a DHCPv6 client in hexadecimal
+    /// The DHCPv6 client's DUID, in hexadecimal
     #[arg(long, value_name = "HEX")]
     duid: Vec<String>,
 }
@@ -168,7 +172,7 @@ pub(crate) struct KeyArguments {
 pub(crate) struct ListArguments {
     #[command(flatten)]
     keys: KeyArguments,
-    /// Only hosts with this label
+    /// Show only host reservations with this label
     #[arg(long)]
     label: Option<String>,
     #[command(flatten)]

@@ -15,12 +15,12 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Import dhcpd.conf and dhcpd.leases of ISC dhcpd
+    /// Import ISC dhcpd's configuration and lease files
     IscDhcpd {
-        /// dhcpd.conf
+        /// Path to dhcpd.conf
         #[arg(required_unless_present = "ipv6")]
         config: Option<PathBuf>,
-        /// dhcpd6.conf, the configuration of `dhcpd -6`
+        /// Path to the DHCPv6 configuration file (dhcpd6.conf)
         #[arg(short = '6', long, value_name = "FILE")]
         ipv6: Option<PathBuf>,
         #[command(flatten)]
@@ -28,25 +28,28 @@ pub(crate) enum Command {
     },
     /// Import Kea's configuration and lease files
     Kea {
-        /// kea-dhcp4.conf, kea-dhcp6.conf or both, and kea-dhcp-ddns.conf if Kea updates DNS
+        /// Paths to kea-dhcp4.conf, kea-dhcp6.conf or both. If Kea performs DNS updates, also
+        /// specify kea-dhcp-ddns.conf
         #[arg(required = true)]
         configs: Vec<PathBuf>,
         #[command(flatten)]
         arguments: Arguments,
     },
-    /// Import the DHCP settings and the lease file of dnsmasq
+    /// Import dnsmasq's DHCP settings and lease file
     Dnsmasq {
-        /// dnsmasq.conf, and any files that are named only on its command line
+        /// Paths to dnsmasq.conf and to any additional configuration files passed on the dnsmasq
+        /// command line
         #[arg(required = true)]
         configs: Vec<PathBuf>,
-        /// Address of the old server, which dnsmasq sent as router, DNS server and TFTP server.
-        /// Specify it once per interface, starting with the one that relay agents use
+        /// The dnsmasq server's own address, which dnsmasq advertises by default as the router, DNS
+        /// server and TFTP server. Repeat for each interface, starting with the address that relay
+        /// agents forward to
         #[arg(long, value_name = "[INTERFACE=]ADDRESS/LENGTH")]
         address: Vec<ServerAddress>,
         #[command(flatten)]
         arguments: Arguments,
     },
-    /// Import the scopes, reservations and leases of a Windows server
+    /// Import scopes, reservations and leases from a Windows DHCP server
     Windows {
         /// The XML file from Export-DhcpServer, or CSV files from the PowerShell cmdlets
         #[arg(required = true)]
@@ -58,13 +61,15 @@ pub(crate) enum Command {
 
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
-    /// A lease file. Specify one for each family and each server of a pair; the newest record wins
+    /// A lease file to import. Repeat for DHCPv4 and DHCPv6, and for both servers of a failover
+    /// pair. If a lease appears more than once, the newest record is used
     #[arg(long, value_name = "FILE")]
     leases: Vec<PathBuf>,
-    /// Directory for network.toml, hosts.jsonl, leases.jsonl, leases6.jsonl and review.txt
+    /// Output directory for network.toml, hosts.jsonl, leases.jsonl, leases6.jsonl and review.txt
     #[arg(long, value_name = "FOLDER")]
     into: PathBuf,
-    /// Fail if a statement or a lease is left out. The files are written anyway
+    /// Exit with an error if any configuration statement or lease cannot be converted. The output
+    /// files are still written
     #[arg(long)]
     strict: bool,
 }
@@ -101,7 +106,8 @@ pub(crate) fn run(command: Command) -> Result<()> {
     let (statements, leases) = (import.report.count(Weight::Missing), import.leases.outside());
     ensure!(
         !arguments.strict || statements + leases == 0,
-        "--strict: {statements} statements and {leases} leases were left out; see review.txt"
+        "--strict: {statements} configuration statements and {leases} leases were left out; see \
+         review.txt"
     );
     Ok(())
 }
@@ -134,7 +140,8 @@ fn write(import: &Import, folder: &Path) -> Result<()> {
         let count = import.leases.outside();
         let place = if import.has_ipv6 { "subnet or IPv6 pool" } else { "subnet" };
         println!(
-            "  {count} more have addresses outside every {place} of network.toml and are left out"
+            "  {count} more leases were left out because their addresses are not in any {place} \
+             in network.toml"
         );
     }
     let count = |weight| import.report.count(weight);
@@ -152,7 +159,10 @@ fn write(import: &Import, folder: &Path) -> Result<()> {
             settings.subnets.len() + settings.ipv6.subnets.len()
         ),
         Err(error) => {
-            bail!("{error}\ncorrect this manually, then run `leasehold config check {name}`")
+            bail!(
+                "{error}\n\
+                 correct the generated file manually, then run `leasehold config check {name}`"
+            )
         }
     }
     Ok(())

@@ -38,7 +38,7 @@ pub(crate) struct ExportArguments {
     /// The file format
     #[arg(long, value_enum, default_value_t)]
     format: FileFormat,
-    /// The address family. A lease file contains only one family
+    /// The address family to export. IPv4 and IPv6 leases must be exported to separate files
     #[arg(long, value_enum, default_value_t)]
     family: FileFamily,
     #[command(flatten)]
@@ -90,7 +90,7 @@ fn import_parts<T: Record + Send>(
     let mut send = |waiting: &mut Vec<T>, first_line: u64| -> Result<usize> {
         let begun = Instant::now();
         let (count, others) = post(&api, waiting).with_context(|| {
-            format!("{path}: the leases from line {first_line} on are not imported")
+            format!("{path}: the leases from line {first_line} onward were not imported")
         })?;
         imported += count;
         left_out.extend(others);
@@ -116,7 +116,10 @@ fn import_parts<T: Record + Send>(
         println!("and {} others", left_out.len() - NAMED_LEN_MAX);
     }
     println!("{read} leases read, {imported} imported, {} left out", left_out.len());
-    ensure!(!arguments.input.strict || left_out.is_empty(), "--strict: leases were left out");
+    ensure!(
+        !arguments.input.strict || left_out.is_empty(),
+        "--strict: some leases were left out of the import"
+    );
     Ok(())
 }
 

@@ -20,32 +20,32 @@ use std::net::Ipv6Addr;
 #[derive(Debug, Args)]
 #[command(group = clap::ArgGroup::new("key").required(true))]
 pub(crate) struct Arguments {
-    /// Clients that had this address, or a delegated prefix that contains it
+    /// Show the clients that leased this address, or a delegated prefix containing it
     #[arg(long, group = "key")]
     ip: Option<Leased>,
-    /// The leases of this MAC address
+    /// Show the lease history for this MAC address
     #[arg(long, group = "key")]
     mac: Option<String>,
-    /// The leases of this client identifier
+    /// Show the lease history for this client identifier
     #[arg(long, value_name = "HEX", group = "key")]
     client_id: Option<String>,
-    /// The leases of this DUID
+    /// Show the lease history for this DUID
     #[arg(long, value_name = "HEX", group = "key")]
     duid: Option<String>,
-    /// The leases with this circuit-id or Interface-Id
+    /// Show the lease history for this circuit-id or Interface-Id
     #[arg(long, value_name = "TEXT|0xHEX", group = "key")]
     circuit_id: Option<String>,
-    /// The leases with this remote-id
+    /// Show the lease history for this remote-id
     #[arg(long, value_name = "TEXT|0xHEX", group = "key")]
     remote_id: Option<String>,
-    /// The leases of clients with this name
+    /// Show the lease history for clients with this host name
     #[arg(long, value_name = "NAME", group = "key")]
     hostname: Option<String>,
-    /// Only leases active at this time, such as "2026-12-16 15:00", "2026-12-16 14:00:00 UTC", an
-    /// email date or a Unix timestamp
+    /// Show only leases that were active at this time. Accepts "2026-12-16 15:00", "2026-12-16
+    /// 14:00:00 UTC", an RFC 2822 (email) date or a Unix timestamp
     #[arg(long, value_name = "TIME", value_parser = moment)]
     at: Option<Timestamp>,
-    /// The VPN of the address. Default: the global address space
+    /// The VPN (VRF) that the address belongs to. Default: the global address space
     #[arg(long, value_name = "NAME")]
     vpn: Option<String>,
     #[command(flatten)]

@@ -26,22 +26,22 @@ use std::io;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// List the leases that match all given options
+    /// List the leases that match all of the specified filters
     List(Box<ListArguments>),
     /// Show one lease
     Show(OneArguments),
-    /// Show who had an address, or which addresses a client had
+    /// Show which clients have leased an address, or which addresses a client has leased
     History(Box<history::Arguments>),
-    /// Stream events: leases, hosts, members and configuration changes
+    /// Stream lease, host reservation, member and configuration events as they occur
     Watch(Box<watch::Arguments>),
     /// List addresses that were assigned to two clients, newest first
     Conflicts(ConflictsArguments),
-    /// Import the leases of another DHCP server
+    /// Import leases from another DHCP server
     Import(file::ImportArguments),
-    /// Print the active and declined leases as a file for `lease import`
+    /// Print the active and declined leases in a format that `lease import` can read
     Export(file::ExportArguments),
-    /// Release a lease or end a quarantine. Without --now, the address is held until the lease
-    /// would have expired
+    /// Release a lease, or end the quarantine of a declined address. Unless you specify --now, a
+    /// released address is not reassigned before the lease's original expiration time
     Release(release::Arguments),
     /// Tell DHCPv6 clients to renew now
     Reconfigure(reconfigure::Arguments),
@@ -49,7 +49,8 @@ pub(crate) enum Command {
 
 #[derive(Debug, Args)]
 pub(crate) struct ListArguments {
-    /// Only addresses of this VPN ("" is the global address space). Default: all VPNs
+    /// Show only addresses in this VPN (VRF); pass "" for the global address space. Default: all
+    /// VPNs
     #[arg(long, value_name = "NAME")]
     vpn: Option<String>,
     /// Filter by address; also matches the delegated prefix that contains the address
@@ -76,10 +77,10 @@ pub(crate) struct ListArguments {
     /// Filter by relay-id
     #[arg(long, value_name = "TEXT|0xHEX")]
     relay_id: Option<String>,
-    /// Filter by host name or the beginning of a host name
+    /// Show only leases whose host name starts with this text
     #[arg(long, value_name = "NAME")]
     hostname: Option<String>,
-    /// Filter by prefix or subnet name
+    /// Filter by subnet, specified as a prefix or a name
     #[arg(long, value_name = "PREFIX|NAME")]
     subnet: Option<String>,
     /// Filter by state: active, expired, released, declined, reset or free
@@ -95,9 +96,9 @@ pub(crate) struct ListArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct OneArguments {
-    /// The address, a delegated prefix, or any address inside one
+    /// A leased address, a delegated prefix, or any address within a delegated prefix
     ip: Leased,
-    /// The VPN of the address. Default: the global address space
+    /// The VPN (VRF) that the address belongs to. Default: the global address space
     #[arg(long, value_name = "NAME", default_value = "", hide_default_value = true)]
     vpn: String,
     #[command(flatten)]

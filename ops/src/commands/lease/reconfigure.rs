@@ -10,13 +10,13 @@ use std::collections::BTreeMap;
 
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
-    /// An IPv6 address or a delegated prefix of the client
+    /// The client's IPv6 address or delegated prefix
     #[arg(required_unless_present = "subnet", conflicts_with = "subnet")]
     ip: Option<Leased>,
-    /// All clients in this IPv6 prefix that accept Reconfigure messages
+    /// Reconfigure all clients in this IPv6 prefix that accept Reconfigure messages
     #[arg(long, value_name = "PREFIX")]
     subnet: Option<String>,
-    /// The VPN of the leases. Default: the global address space
+    /// The VPN (VRF) that the leases belong to. Default: the global address space
     #[arg(long, value_name = "NAME", default_value = "", hide_default_value = true)]
     vpn: String,
     #[command(flatten)]
@@ -27,9 +27,14 @@ pub(super) fn run(Arguments { ip, subnet, vpn, target }: &Arguments) -> Result<(
     let api = AdminClient::new(target)?;
     let start = |lease: Leased| api.post_for_nothing(&lease.fill(RECONFIGURE6_PATH, vpn), &());
     if let Some(ip) = ip {
-        ensure!(ip.is_ipv6(), "{ip} is an IPv4 address, and only DHCPv6 has Reconfigure");
+        ensure!(
+            ip.is_ipv6(),
+            "{ip} is an IPv4 address, but Reconfigure is available only in DHCPv6"
+        );
         start(*ip)?;
-        println!("Sending Reconfigure. `leasehold why` shows the client's Renew.");
+        println!(
+            "Sending Reconfigure. Run `leasehold why` to check whether the client has renewed."
+        );
         return Ok(());
     }
     let mut clients = BTreeMap::new();
@@ -56,7 +61,7 @@ pub(super) fn run(Arguments { ip, subnet, vpn, target }: &Arguments) -> Result<(
         }
     }
     println!(
-        "Sending Reconfigure to {started} of {} clients. Any others renew at T1.",
+        "Sending Reconfigure to {started} of {} clients. Any remaining clients will renew at T1.",
         clients.len()
     );
     failure.map_or(Ok(()), Err)

@@ -13,12 +13,12 @@ use std::time::{Duration, Instant};
 
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
-    /// The address, a delegated prefix, or any address inside one
+    /// A leased address, a delegated prefix, or any address within a delegated prefix
     ip: Leased,
-    /// The VPN of the address. Default: the global address space
+    /// The VPN (VRF) that the address belongs to. Default: the global address space
     #[arg(long, value_name = "NAME", default_value = "", hide_default_value = true)]
     vpn: String,
-    /// Free the address immediately, because the device no longer uses it
+    /// Free the address immediately. Use this only if the device is no longer using the address
     #[arg(long)]
     now: bool,
     /// Do not ask for confirmation
@@ -58,7 +58,7 @@ pub(crate) fn run(Arguments { ip, vpn, now, yes, target }: &Arguments) -> Result
                 &format!("You confirm that the conflicting device no longer uses {of}."),
             )?;
             api.delete(&ip.path(vpn))?;
-            println!("the quarantine of {of} has ended");
+            println!("{of} is no longer quarantined");
             return report_free(&api, lease);
         }
         Some(lease) if *now => {
@@ -69,8 +69,8 @@ pub(crate) fn run(Arguments { ip, vpn, now, yes, target }: &Arguments) -> Result
         }
         _ => {}
     }
-    let risk = "The client keeps using the address until it tries to renew.";
-    confirm(*yes, &format!("The client of {of} is not notified. {risk}"))?;
+    let risk = "The client will keep using the address until it tries to renew.";
+    confirm(*yes, &format!("The client that holds {of} will not be notified. {risk}"))?;
     let deleted = api.delete(&ip.path(vpn));
     match lease.and_then(|lease| lease.wait) {
         Some(wait) if wait.is_of_one_lease() => {
@@ -135,7 +135,7 @@ fn report_free(api: &AdminClient, ended: &Shown) -> Result<()> {
                 println!("{ip} is not free yet; {}", wait::text(&wait))
             }
             Some(_) if Instant::now() >= until => {
-                println!("{ip} will be free when all servers have confirmed")
+                println!("{ip} will be free once all servers have acknowledged the release")
             }
             Some(_) => {
                 std::thread::sleep(LOOK_EVERY);

@@ -19,10 +19,10 @@ const ID: &str = "id: ";
 
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
-    /// Start after the event with this id. Default: only new events
+    /// Show the events that follow the event with this id. Default: show only new events
     #[arg(long, value_name = "ID")]
     after: Option<String>,
-    /// Only events of these kinds, such as lease_began,lease_ended
+    /// Show only these event types (a comma-separated list, such as lease_began,lease_ended)
     #[arg(long, value_name = "KINDS", conflicts_with = "family")]
     kind: Option<String>,
     #[command(flatten)]

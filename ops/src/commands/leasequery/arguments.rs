@@ -28,7 +28,7 @@ pub(crate) struct Arguments {
     /// A server to query. Can be repeated. An IPv6 address selects DHCPv6
     #[arg(long, value_name = "A[:PORT]", required = true, value_parser = server)]
     server: Vec<SocketAddr>,
-    /// Query by address; in DHCPv6 also any address of a delegated prefix
+    /// Query by IP address. In DHCPv6, this can also be any address within a delegated prefix
     #[arg(long, value_parser = first_address)]
     ip: Option<IpAddr>,
     /// Query by MAC address
@@ -43,88 +43,95 @@ pub(crate) struct Arguments {
     /// Query by remote-id
     #[arg(long, value_name = "TEXT|0xHEX")]
     remote_id: Option<String>,
-    /// DHCPv6: the enterprise number of the Remote-ID. Leasehold servers do not need it
+    /// DHCPv6: the enterprise number to send in the Remote-ID option. Not needed when querying
+    /// Leasehold servers
     #[arg(long, value_name = "N", requires = "remote_id")]
     enterprise: Option<u32>,
     /// Query by relay-id
     #[arg(long, value_name = "TEXT|0xHEX")]
     relay_id: Option<String>,
-    /// DHCPv6: query by link address. Combined with another query type, limits the query to that
-    /// link
+    /// DHCPv6: query by link address. When combined with another query type, this option limits the
+    /// query to that link
     #[arg(long, value_name = "ADDRESS")]
     link: Option<Ipv6Addr>,
     /// Query all configured addresses (DHCPv4) or all leases (DHCPv6)
     #[arg(long)]
     all: bool,
-    /// Stream changes (active leasequery, RFC 7724 and 7653). With --all, the current leases come
-    /// first
+    /// Stream lease changes (active leasequery, RFC 7724 and 7653). With --all, the current leases
+    /// are listed first
     #[arg(long, alias = "follow")]
     active: bool,
-    /// Use UDP. This is the default for --ip, --mac, --client-id, --duid, and --remote-id in DHCPv4
+    /// Use UDP. This is the default for --ip, --mac, --client-id and --duid queries, and for DHCPv4
+    /// --remote-id queries
     #[arg(long, conflicts_with = "tcp")]
     udp: bool,
-    /// Use TCP. This is the default for queries that do not default to UDP
+    /// Use TCP (bulk leasequery). This is the default for all query types except those listed under
+    /// --udp
     #[arg(long)]
     tcp: bool,
-    /// The leasequery dialect that the servers use
+    /// The leasequery protocol variant that the servers implement
     #[arg(long, value_enum, default_value_t)]
     dialect: DialectName,
-    /// Code points that the drafts leave unassigned, such as lease-data=230,status-code=234
+    /// Numeric codes for the message types and options that the leasequery Internet-Drafts leave
+    /// unassigned, such as lease-data=230,status-code=234
     #[arg(long, value_name = "NAME=N,...", value_parser = numbers)]
     numbers: Option<CodePoints>,
-    /// UDP: the local address to which servers reply. With 0.0.0.0 they reply to the source of the
-    /// query
+    /// UDP: the local address that servers should reply to. If set to 0.0.0.0, servers reply to the
+    /// query's source address
     #[arg(long, value_name = "ADDRESS")]
     giaddr: Option<Ipv4Addr>,
-    /// UDP: a local port other than 67 or 546, for servers that reply to it (RFC 8357); 0 means any
+    /// UDP: send from this local port instead of 67 or 546; 0 selects any free port. The servers
+    /// must support RFC 8357
     #[arg(long, value_name = "PORT")]
     source_port: Option<u16>,
-    /// UDP: file with an RFC 3118 secret, as text or as hexadecimal after "0x". Without
-    /// --secret-id, it is a configuration token
+    /// UDP: file containing an RFC 3118 authentication secret, as text or as hexadecimal with a 0x
+    /// prefix. Without --secret-id, the secret is sent as an RFC 3118 configuration token
     #[arg(long, value_name = "FILE")]
     secret_file: Option<PathBuf>,
-    /// UDP: the secret ID, for delayed authentication
+    /// UDP: the secret ID for RFC 3118 delayed authentication
     #[arg(long, value_name = "N", requires = "secret_file")]
     secret_id: Option<u32>,
-    /// UDP, draft dialect: allow answers based on host reservations
+    /// UDP with --dialect draft: allow servers to report host reservations as well as leases
     #[arg(long)]
     reservations: bool,
-    /// TCP: only changes since this time: RFC 3339, a Unix timestamp, or a duration before now such
-    /// as 1h
+    /// TCP: request only leases that changed since this time. Accepts an RFC 3339 time, a Unix
+    /// timestamp, or a duration such as 1h (one hour ago)
     #[arg(long, value_name = "TIME", value_parser = time)]
     start_time: Option<UnixSeconds>,
-    /// TCP: only changes until this time
+    /// TCP: request only leases that changed at or before this time
     #[arg(long, value_name = "TIME", value_parser = time)]
     end_time: Option<UnixSeconds>,
     /// The VPN (VRF) to query. Over TCP, "all" selects every VPN
     #[arg(long, value_name = "NAME|0xVPN-ID|all", value_parser = vpn)]
     vpn: Option<QueryVpn>,
-    /// Also request these options, by name or number
+    /// Additional DHCP options to request, by name or code
     #[arg(long, value_name = "OPTION,...", value_delimiter = ',', value_parser = option)]
     request: Vec<RequestedOption>,
-    /// The timeout per server. Default: 60s over UDP (20s in DHCPv6), and the protocol's timeouts
-    /// over TCP
+    /// How long to wait for each server. Default: 60s for DHCPv4 over UDP, 20s for DHCPv6 over UDP,
+    /// and the standard protocol timeouts over TCP
     #[arg(long, value_name = "DURATION", value_parser = duration)]
     timeout: Option<Duration>,
-    /// TCP: the number of attempts per server, with backoff
+    /// TCP: the maximum number of attempts per server. The delay between attempts increases each
+    /// time
     #[arg(long, value_name = "N", default_value_t = 4, value_parser = clap::value_parser!(u32).range(1..))]
     attempts: u32,
-    /// TCP: use TLS, either after DHCPTLS or STARTTLS, or from the start
+    /// TCP: use TLS, either negotiated with a DHCPTLS or STARTTLS message or started as soon as the
+    /// connection opens
     #[arg(long, value_enum, value_name = "WHEN", num_args = 0..=1, default_missing_value = "upgrade", requires = "ca")]
     tls: Option<TlsWhen>,
-    /// PEM file of the CA that signed the servers' certificates
+    /// PEM file containing the CA certificate used to verify the servers
     #[arg(long, value_name = "FILE", requires = "tls")]
     ca: Option<PathBuf>,
-    /// PEM file of the client certificate
+    /// PEM file containing the client certificate
     #[arg(long, value_name = "FILE", requires_all = ["tls", "private_key"])]
     certificate: Option<PathBuf>,
-    /// PEM file of the client certificate's private key
+    /// PEM file containing the client certificate's private key
     #[arg(long = "key", value_name = "FILE", requires = "certificate")]
     private_key: Option<PathBuf>,
-    /// The name in the servers' certificates, if it is not their address
+    /// The host name to expect in the servers' certificates. Default: each server's IP address
     #[arg(long, value_name = "NAME", requires = "tls")]
     tls_name: Option<String>,
-    /// Show every server's answer, not only the most recent
+    /// Show every server's answer, instead of only the answer with the most recent lease data
     #[arg(long)]
     pub(super) show_all: bool,
     #[command(flatten)]
@@ -133,18 +140,18 @@ pub(crate) struct Arguments {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 enum DialectName {
-    /// RFC 4388, 6148, 6926, 7724
+    /// Standard leasequery (RFCs 4388, 6148, 6926 and 7724)
     #[default]
     Rfc,
-    /// The drafts of 2001 (UDP) and 2008 (TCP)
+    /// Pre-standard leasequery, as defined in the Internet-Drafts from 2001 (UDP) and 2008 (TCP)
     Draft,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum TlsWhen {
-    /// After DHCPTLS (RFC 7724) or STARTTLS (RFC 7653)
+    /// Negotiate TLS with a DHCPTLS (RFC 7724) or STARTTLS (RFC 7653) message
     Upgrade,
-    /// From the start of the connection
+    /// Start TLS as soon as the connection opens
     Immediate,
 }
 
@@ -156,8 +163,8 @@ struct RequestedOption {
     v6: Option<OptionCode6>,
 }
 
-const MIXED_FAMILIES: &str =
-    "--server: IPv4 and IPv6 addresses are mixed; query each family with its own command";
+const MIXED_FAMILIES: &str = "--server: IPv4 and IPv6 addresses cannot be mixed; run a separate \
+     command for each address family";
 
 impl Arguments {
     /// True if the servers are asked in DHCPv6.
@@ -185,7 +192,8 @@ fn server(text: &str) -> Result<SocketAddr, String> {
         (Ok(IpAddr::V6(address)), _) => Ok((address, PORT_SERVER).into()),
         (_, Ok(address @ SocketAddr::V6(_))) => Ok(address),
         _ if text.matches(':').count() > 1 => Err(format!(
-            "`{text}` is not a server address; use 2001:db8::1, or [2001:db8::1]:547 with a port"
+            "`{text}` is not a valid server address; use an address such as 2001:db8::1, or \
+             [2001:db8::1]:547 to include a port"
         )),
         _ => value::socket_v4(text).map(SocketAddr::V4),
     }
@@ -205,7 +213,7 @@ fn time_before(text: &str, now: UnixSeconds) -> Result<UnixSeconds, String> {
     }
     let ago = value::duration(text).map_err(|_| {
         format!(
-            "`{text}` is not a time; use a form such as \"2026-05-01T12:00:00Z\", a Unix \
+            "`{text}` is not a valid time; use a format such as \"2026-05-01T12:00:00Z\", a Unix \
              timestamp, or \"1h\" for an hour ago"
         )
     })?;
@@ -221,14 +229,17 @@ fn option(text: &str) -> Result<RequestedOption, String> {
     let v6 = text.parse().ok().map(OptionCode6).or_else(|| OptionCode6::by_name(text));
     let is_known = v4.is_some() || v6.is_some();
     is_known.then(|| RequestedOption { text: text.to_owned(), v4, v6 }).ok_or_else(|| {
-        format!("`{text}` is not an option; use a code, or a name such as \"domain-name\"")
+        format!(
+            "`{text}` is not a known DHCP option; use an option code, or a name such as \
+             \"domain-name\""
+        )
     })
 }
 
 fn numbers(text: &str) -> Result<CodePoints, String> {
     let mut numbers = CodePoints::default();
     for pair in text.split(',') {
-        let wrong = || format!("`{pair}` is not a name and a number such as lease-data=230");
+        let wrong = || format!("`{pair}` is not in the form NAME=NUMBER, such as lease-data=230");
         let (name, number) = pair.split_once('=').ok_or_else(wrong)?;
         if name == "flag-reservation" {
             let digits = number.strip_prefix("0x").ok_or_else(wrong)?;
@@ -251,11 +262,18 @@ fn numbers(text: &str) -> Result<CodePoints, String> {
                 numbers.client_requested_host_name = OptionCode(number);
             }
             "status-code" => numbers.status_code = OptionCode(number),
-            _ => return Err(format!("`{name}` is not a code point of the leasequery drafts")),
+            _ => {
+                return Err(format!(
+                    "`{name}` is not a configurable message type or option in the leasequery drafts"
+                ));
+            }
         }
     }
     match numbers.clash() {
-        Some(message_type) => Err(format!("the number of {message_type} is already in use")),
+        Some(message_type) => Err(format!(
+            "the code assigned to {message_type} is reserved or already in use by another message \
+             type"
+        )),
         None => Ok(numbers),
     }
 }
@@ -265,7 +283,7 @@ fn vpn(text: &str) -> Result<QueryVpn, String> {
         Some(digits) => {
             let octets = value::hex(digits)?;
             let id = octets[..].try_into().map(QueryVpn::Id);
-            id.map_err(|_| format!("`{text}` is not a VPN-ID; expected seven octets"))
+            id.map_err(|_| format!("`{text}` is not a valid VPN-ID; expected seven octets"))
         }
         None if text == "all" => Ok(QueryVpn::All),
         None => Ok(QueryVpn::Name(text.as_bytes().to_vec())),
@@ -392,7 +410,9 @@ fn authenticator(arguments: &Arguments) -> Result<Option<Authenticator>> {
     // The counter is higher than in every earlier run, unless the clock was set back.
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     let authenticator = Authenticator::new(secret, since.as_nanos() as u64);
-    authenticator.map(Some).context("--secret-file: a token must not exceed 244 octets")
+    authenticator
+        .map(Some)
+        .context("--secret-file: an RFC 3118 configuration token must not exceed 244 octets")
 }
 
 fn tls(arguments: &Arguments) -> Result<Option<TlsSettings>> {

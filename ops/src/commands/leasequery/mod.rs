@@ -29,7 +29,7 @@ trait Family: Protocol {
     fn unknown(query: &Self::Query) -> String;
 }
 
-const NO_LEASE: &str = "has no lease for this query";
+const NO_LEASE: &str = "has no lease that matches this query";
 
 impl Family for QueryFormat {
     type Line = PrintedRecord;
@@ -37,7 +37,9 @@ impl Family for QueryFormat {
     fn unknown(query: &Query) -> String {
         match query.key {
             QueryKey::Address(address) => {
-                format!("has no data about {address}; it may not be in its configuration")
+                format!(
+                    "has no data about {address}; the address may not be configured on that server"
+                )
             }
             _ => NO_LEASE.to_owned(),
         }
@@ -89,7 +91,7 @@ fn show_event<F: Family>(
         QueryEvent::Notice(server, ConnectionNotice::Retrying { error, wait }) => {
             let server = plan.servers[usize::from(server.0)];
             let (error, wait) = (chain(error), wait.as_secs_f32());
-            progress.print(&format!("leasehold: {error}; next query to {server} in {wait:.1} s"));
+            progress.print(&format!("leasehold: {error}; retrying {server} in {wait:.1} s"));
         }
         QueryEvent::Notice(..) => {}
     }
@@ -162,7 +164,8 @@ fn verdict<F: Family>(
         }
         if report.ignored_count > 0 {
             eprintln!(
-                "leasehold: {} sent {} records about other addresses or clients; they are ignored",
+                "leasehold: {} sent {} records that do not match the query; these records were \
+                 ignored",
                 report.server, report.ignored_count
             );
         }
@@ -180,7 +183,7 @@ fn verdict<F: Family>(
         // The other servers may have data.
         (some, false) if some < reports.len() => ExitCode::FAILURE,
         (_, false) => {
-            eprintln!("leasehold: no server has data");
+            eprintln!("leasehold: no server has data that matches this query");
             ExitCode::from(NOBODY_KNOWS)
         }
     }
@@ -195,7 +198,7 @@ fn explain<F: Family>(query: &F::Query, outcome: &QueryOutcome) -> Option<String
             "knows this client or address, but has no lease for it".to_owned()
         }
         QueryOutcome::Shortened => {
-            "may have more addresses for this client; only leasequery over TCP lists them all"
+            "may have more addresses for this client; query over TCP (--tcp) to list them all"
                 .to_owned()
         }
         QueryOutcome::Unknown => F::unknown(query),
@@ -266,12 +269,14 @@ fn print_notice<F: Family>(plan: &Plan<F>, server: ServerIndex, notice: &Connect
             eprintln!("leasehold: {}; next attempt in {} s", chain(error), wait.as_secs());
         }
         ConnectionNotice::CaughtUp => eprintln!("leasehold: {server}: caught up"),
-        ConnectionNotice::Gap { .. } => eprintln!("leasehold: {server}: requesting missed changes"),
+        ConnectionNotice::Gap { .. } => {
+            eprintln!("leasehold: {server}: requesting missed lease updates")
+        }
         ConnectionNotice::GapFilled => {
-            eprintln!("leasehold: {server}: received the missed changes")
+            eprintln!("leasehold: {server}: received the missed lease updates")
         }
         ConnectionNotice::GapLeft { error } => {
-            eprintln!("leasehold: cannot read the missed changes: {}", chain(error));
+            eprintln!("leasehold: cannot retrieve the missed lease updates: {}", chain(error));
         }
     }
 }

@@ -14,10 +14,13 @@ fn an_answer_without_records_is_explained() {
     let explained = |key: QueryKey, outcome| explain::<QueryFormat>(&Query::from(key), &outcome);
     let address = || QueryKey::Address([10, 0, 0, 9].into());
     let unknown = explained(address(), QueryOutcome::Unknown).expect("an explanation");
-    assert_eq!(unknown, "has no data about 10.0.0.9; it may not be in its configuration");
+    assert_eq!(
+        unknown,
+        "has no data about 10.0.0.9; the address may not be configured on that server"
+    );
     assert_eq!(explained(address(), QueryOutcome::Complete), None);
     let unknown = explained(QueryKey::RemoteId(b"modem".to_vec()), QueryOutcome::Unknown);
-    assert_eq!(unknown.as_deref(), Some("has no lease for this query"));
+    assert_eq!(unknown.as_deref(), Some("has no lease that matches this query"));
     let shortened = explained(QueryKey::RemoteId(b"modem".to_vec()), QueryOutcome::Shortened);
     assert!(shortened.expect("an explanation").contains("over TCP"));
 }

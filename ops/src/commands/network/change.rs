@@ -10,13 +10,13 @@ use ops_api::network::NetworkOutcome;
 /// The arguments of every change.
 #[derive(Debug, Args)]
 pub(crate) struct ChangeArguments {
-    /// Only show the effect on clients
+    /// Show how the change would affect clients, without applying it
     #[arg(long, alias = "dry-run")]
     check: bool,
-    /// A description of the change, for the history
+    /// A description of the change, recorded in the configuration history
     #[arg(long, short, value_name = "TEXT", default_value = "", hide_default_value = true)]
     message: String,
-    /// Do not ask for confirmation if leases would be lost
+    /// Do not ask for confirmation, even if the change revokes active leases
     #[arg(long)]
     yes: bool,
     #[command(flatten)]

@@ -12,15 +12,15 @@ use std::io;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Add a class
+    /// Add a client class
     Add(ValueArguments),
-    /// Change a class. Other values are kept, and `""` removes a value
+    /// Change a class. Settings that you do not specify are unchanged; pass `""` to clear a setting
     Set(ValueArguments),
-    /// Show a class as JSON
+    /// Show a client class as JSON
     Show(ShowArguments),
-    /// List classes in order of precedence
+    /// List client classes in order of precedence
     List(ListArguments),
-    /// Remove a class
+    /// Remove a client class
     Remove(RemoveArguments),
 }
 
@@ -28,35 +28,35 @@ pub(crate) enum Command {
 pub(crate) struct ValueArguments {
     /// The name of the class
     name: String,
-    /// The expression that selects the clients of the class, as in network.toml
+    /// The expression that determines which clients belong to the class, in network.toml syntax
     #[arg(long = "match", value_name = "EXPRESSION")]
     expression: Option<String>,
     #[command(flatten)]
     reply: ReplyArguments,
-    /// The address family of the class. With `all`, --lease, --dns, --boot-file and --option affect
-    /// only DHCPv4. Default: ipv4
+    /// The address family that the class applies to. If set to `all`, the flags --lease, --dns,
+    /// --boot-file and --option affect only DHCPv4. Default: ipv4
     #[arg(long, value_parser = ["ipv4", "ipv6", "all"])]
     family: Option<String>,
-    /// A DHCPv6 option, for a class of both families. Can be repeated
+    /// A DHCPv6 option for a dual-stack class (--family all). Can be repeated
     #[arg(long = "option6", value_name = "NAME=VALUE")]
     options6: Vec<String>,
-    /// The valid lifetime for DHCPv6, for a class of both families
+    /// The DHCPv6 valid lifetime for a dual-stack class (--family all)
     #[arg(long, value_name = "TIME")]
     lease6: Option<String>,
-    /// Whether clients in the class are ignored
+    /// Whether to ignore requests from clients in the class
     #[arg(long, value_name = "true|false", num_args = 0..=1, default_missing_value = "true")]
     ignore: Option<bool>,
-    /// Maximum number of addresses for all clients in the class combined
+    /// Limit on the total number of addresses leased to clients in the class
     #[arg(long, value_name = "NUMBER")]
     addresses: Option<String>,
-    /// Maximum number of IPv6 addresses for all clients in the class combined
+    /// Limit on the total number of IPv6 addresses leased to clients in the class
     #[arg(long, value_name = "NUMBER")]
     addresses6: Option<String>,
-    /// Maximum number of delegated prefixes for all clients in the class combined
+    /// Limit on the total number of prefixes delegated to clients in the class
     #[arg(long, value_name = "NUMBER")]
     prefixes: Option<String>,
-    /// Insert the class before the named class. Default: an existing class keeps its position, and
-    /// a new one comes last
+    /// Place this class before the named class in the order of precedence. By default, an existing
+    /// class keeps its position and a new class is added last
     #[arg(long, value_name = "NAME")]
     before: Option<String>,
     #[command(flatten)]

@@ -25,9 +25,9 @@ pub(crate) enum Command {
 
 #[derive(Debug, Args)]
 pub(crate) struct SetArguments {
-    /// The option name in network.toml, such as domain-name-servers
+    /// The option name as used in network.toml, such as domain-name-servers
     name: String,
-    /// The option value, or several values for a list option
+    /// The option value. Specify several values if the option takes a list
     #[arg(required = true, value_name = "VALUE", allow_negative_numbers = true)]
     values: Vec<String>,
     #[command(flatten)]
@@ -38,7 +38,7 @@ pub(crate) struct SetArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct ShowArguments {
-    /// The option name in network.toml
+    /// The option name as used in network.toml
     name: String,
     #[command(flatten)]
     table: TableArgument,
@@ -58,7 +58,7 @@ pub(crate) struct ListArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct RemoveArguments {
-    /// The option name in network.toml
+    /// The option name as used in network.toml
     name: String,
     #[command(flatten)]
     table: TableArgument,

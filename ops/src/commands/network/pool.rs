@@ -16,13 +16,13 @@ use std::io;
 pub(crate) enum Command {
     /// Add a pool to a subnet
     Add(AddArguments),
-    /// Change a pool. Other values are kept, and `""` removes a value
+    /// Change a pool. Settings that you do not specify are unchanged; pass `""` to clear a setting
     Set(SetArguments),
     /// Show a pool as JSON
     Show(ShowArguments),
     /// List the pools of a subnet
     List(ListArguments),
-    /// Remove a pool. Its leases are not renewed
+    /// Remove a pool. Its existing leases will not be renewed
     Remove(RemoveArguments),
 }
 
@@ -30,7 +30,7 @@ pub(crate) enum Command {
 struct PoolArguments {
     #[command(flatten)]
     subnet: SubnetArguments,
-    /// The addresses of the pool, such as 10.30.0.50-10.30.0.250
+    /// The pool's address range, such as 10.30.0.50-10.30.0.250
     range: String,
 }
 
@@ -38,7 +38,7 @@ struct PoolArguments {
 pub(crate) struct AddArguments {
     #[command(flatten)]
     pool: PoolArguments,
-    /// Restrict the pool to this class. Can be repeated
+    /// Restrict the pool to clients in this class. Can be repeated
     #[arg(long = "class", value_name = "NAME")]
     classes: Vec<String>,
     /// Addresses to exclude from the pool. Can be repeated
@@ -52,7 +52,7 @@ pub(crate) struct AddArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct SetArguments {
-    /// The new address range of the pool
+    /// The pool's new address range
     #[arg(long = "range", value_name = "RANGE")]
     new_range: Option<String>,
     #[command(flatten)]

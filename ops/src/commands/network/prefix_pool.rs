@@ -18,20 +18,22 @@ pub(crate) enum Command {
         name: String,
         /// The prefix to delegate from, such as 2001:db8:100::/40
         prefix: String,
-        /// The length of the prefix that each client gets, such as 56
+        /// The prefix length to delegate to each client, such as 56
         #[arg(long)]
         length: u8,
         #[command(flatten)]
         values: ValueArguments,
     },
-    /// Change a prefix pool. Other values are kept, and `""` removes a value
+    /// Change a prefix pool. Settings that you do not specify are unchanged; pass `""` to clear a
+    /// setting
     Set {
         /// The name of the pool
         name: String,
-        /// The new prefix of the pool
+        /// The new prefix to delegate from
         #[arg(long)]
         prefix: Option<String>,
-        /// A new delegated length. The pool's current leases are not renewed
+        /// The new prefix length to delegate to each client. If the length changes, the pool's
+        /// existing leases will not be renewed
         #[arg(long)]
         length: Option<u8>,
         #[command(flatten)]
@@ -51,7 +53,7 @@ pub(crate) enum Command {
         #[command(flatten)]
         target: AdminTarget,
     },
-    /// Remove a prefix pool. Its leases are not renewed
+    /// Remove a prefix pool. Its existing leases will not be renewed
     Remove {
         /// The name of the pool
         name: String,
@@ -62,17 +64,18 @@ pub(crate) enum Command {
 
 #[derive(Debug, Args)]
 pub(crate) struct ValueArguments {
-    /// The name of the VPN (VRF)
+    /// The VPN (VRF) that the pool belongs to
     #[arg(long)]
     vpn: Option<String>,
-    /// A part of the pool that is delegated only by reservation. Can be repeated
+    /// A prefix within the pool to exclude from dynamic delegation. Host reservations can still use
+    /// it. Can be repeated
     #[arg(long, value_name = "PREFIX")]
     exclude: Vec<String>,
-    /// The number of the /64 in each delegated prefix that is excluded for the client's link (RFC
-    /// 6603)
+    /// The index of the /64 to exclude from each delegated prefix for use on the client's upstream
+    /// link (Prefix Exclude option, RFC 6603)
     #[arg(long, value_name = "NUMBER")]
     link_subnet: Option<String>,
-    /// Restrict the pool to this class. Can be repeated
+    /// Restrict the pool to clients in this class. Can be repeated
     #[arg(long = "class", value_name = "NAME")]
     classes: Vec<String>,
     /// The valid lifetime, such as 30d
@@ -81,7 +84,8 @@ pub(crate) struct ValueArguments {
     /// A DHCPv6 option, such as aftr-name=aftr.example.net. Can be repeated
     #[arg(long = "option", value_name = "NAME=VALUE")]
     options: Vec<String>,
-    /// Allow tokens that are restricted to this label to use the pool. Can be repeated
+    /// A label to attach to the pool. API tokens restricted to this label can use the pool. Can be
+    /// repeated
     #[arg(long = "label", value_name = "LABEL")]
     labels: Vec<String>,
     #[command(flatten)]

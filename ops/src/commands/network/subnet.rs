@@ -17,22 +17,23 @@ use std::io;
 pub(crate) enum Command {
     /// Add a subnet
     Add(AddArguments),
-    /// Change a subnet. Other values are kept, and `""` removes a value
+    /// Change a subnet. Settings that you do not specify are unchanged; pass `""` to clear a
+    /// setting
     Set(SetArguments),
     /// Show a subnet as JSON
     Show(ShowArguments),
     /// List subnets and their utilization
     List(ListArguments),
-    /// Remove a subnet. Its leases are not renewed
+    /// Remove a subnet. Its existing leases will not be renewed
     Remove(RemoveArguments),
 }
 
 /// The arguments that name a subnet.
 #[derive(Debug, Args)]
 pub(super) struct SubnetArguments {
-    /// The prefix or the name of the subnet
+    /// The subnet's prefix or name
     pub(super) subnet: String,
-    /// The name of the VPN (VRF) in network.toml
+    /// The VPN (VRF) that the subnet belongs to, as named in network.toml
     #[arg(long)]
     vpn: Option<String>,
     /// The address family, if the subnet is specified by name. Default: ipv4
@@ -44,7 +45,7 @@ pub(super) struct SubnetArguments {
 pub(crate) struct AddArguments {
     /// The subnet prefix, such as 10.30.0.0/24 or 2001:db8:30::/64
     prefix: String,
-    /// The name of the VPN (VRF)
+    /// The VPN (VRF) that the subnet belongs to, as named in network.toml
     #[arg(long)]
     vpn: Option<String>,
     #[command(flatten)]
@@ -57,7 +58,7 @@ pub(crate) struct AddArguments {
 pub(crate) struct SetArguments {
     #[command(flatten)]
     subnet: SubnetArguments,
-    /// The new prefix of the pool
+    /// The subnet's new prefix
     #[arg(long)]
     prefix: Option<String>,
     #[command(flatten)]
@@ -68,18 +69,18 @@ pub(crate) struct SetArguments {
 
 #[derive(Debug, Args)]
 struct ValueArguments {
-    /// Addresses for clients, such as 10.30.0.50-10.30.0.250. Can be repeated
+    /// A range of addresses to assign to clients, such as 10.30.0.50-10.30.0.250. Can be repeated
     #[arg(long = "pool", value_name = "RANGE")]
     pools: Vec<String>,
     /// Addresses to exclude from the pools. Can be repeated
     #[arg(long, value_name = "RANGE")]
     exclude: Vec<String>,
-    /// IPv6: a pool of delegated prefixes. Can be repeated
+    /// IPv6: the name of a prefix delegation pool to use for this subnet. Can be repeated
     #[arg(long = "prefix-pool", value_name = "NAME")]
     prefix_pools: Vec<String>,
     #[command(flatten)]
     reply: ReplyArguments,
-    /// A display name
+    /// A display name for the subnet
     #[arg(long)]
     name: Option<String>,
     /// A free-form note
@@ -88,13 +89,14 @@ struct ValueArguments {
     /// The VLAN ID, for information only
     #[arg(long, value_name = "NUMBER")]
     vlan: Option<String>,
-    /// A label. Can be repeated
+    /// A label to attach to the subnet. Can be repeated
     #[arg(long = "label", value_name = "LABEL")]
     labels: Vec<String>,
     /// The shared network that the subnet belongs to
     #[arg(long, value_name = "NAME")]
     network: Option<String>,
-    /// The address of a relay agent outside the prefix that selects this subnet. Can be repeated
+    /// Use this subnet for requests from this relay agent address, even though the address is
+    /// outside the subnet. Can be repeated
     #[arg(long = "relay", value_name = "ADDRESS")]
     relays: Vec<String>,
 }
@@ -109,7 +111,7 @@ pub(crate) struct ShowArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct ListArguments {
-    /// Only subnets with this label
+    /// Show only subnets with this label
     #[arg(long)]
     label: Option<String>,
     #[command(flatten)]
@@ -193,8 +195,8 @@ impl ValueArguments {
         // Its rules would be lost, and with them the limit to some classes.
         if let Some(pool) = entry.pool.first().filter(|_| !self.pools.is_empty()) {
             bail!(
-                "--pool replaces all pools, but {} has its own settings; change the pools \
-                 individually with `leasehold pool`",
+                "--pool would replace all pools in the subnet, but {} has its own settings, which \
+                 would be lost; change the pools individually with `leasehold pool`",
                 pool.range
             );
         }

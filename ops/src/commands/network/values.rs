@@ -9,20 +9,20 @@ use std::str::FromStr;
 /// What subnets, pools and classes tell their clients.
 #[derive(Debug, Args)]
 pub(super) struct ReplyArguments {
-    /// A router. Can be repeated
+    /// A default router address to send to clients. Can be repeated
     #[arg(long = "router", value_name = "ADDRESS", value_delimiter = ',')]
     routers: Vec<String>,
-    /// A DNS server. Can be repeated
+    /// A DNS server address to send to clients. Can be repeated
     #[arg(long = "dns", value_name = "ADDRESS", value_delimiter = ',')]
     name_servers: Vec<String>,
-    /// An option as in network.toml, such as domain-name=example.net or ntp-servers=["10.0.0.1"].
-    /// Can be repeated
+    /// A DHCP option in network.toml syntax, such as domain-name=example.net or
+    /// ntp-servers=["10.0.0.1"]. Can be repeated
     #[arg(long = "option", value_name = "NAME=VALUE")]
     options: Vec<String>,
-    /// The lease time, such as 12h. For IPv6 it is the valid lifetime
+    /// The lease time, such as 12h. For IPv6, this sets the valid lifetime
     #[arg(long, value_name = "TIME")]
     lease: Option<String>,
-    /// The boot file. For IPv6 it is a URL
+    /// The boot file name for DHCPv4, or the boot file URL for DHCPv6
     #[arg(long, value_name = "FILE")]
     boot_file: Option<String>,
     /// The address of the boot server
@@ -39,10 +39,16 @@ impl ReplyArguments {
         boot: &mut Keys,
     ) -> Result<()> {
         if family == Family::Ipv6 && !self.routers.is_empty() {
-            bail!("--router: IPv6 clients learn their routers from router advertisements");
+            bail!(
+                "--router: not supported for IPv6, because IPv6 clients learn their routers from \
+                 router advertisements"
+            );
         }
         if family == Family::Ipv6 && self.next_server.is_some() {
-            bail!("--next-server: for IPv6, put the server in the URL of --boot-file");
+            bail!(
+                "--next-server: not supported for IPv6; include the boot server in the \
+                 --boot-file URL instead"
+            );
         }
         let name_servers = family.pick("domain-name-servers", "dns-servers");
         for (name, given) in [("routers", &self.routers), (name_servers, &self.name_servers)] {
@@ -103,7 +109,7 @@ pub(super) fn set_number<T: FromStr>(
         None => {}
         Some(("", _)) => *number = None,
         Some((_, Ok(given))) => *number = Some(given),
-        Some((given, Err(_))) => bail!("{flag}: `{given}` is not a number, or too large"),
+        Some((given, Err(_))) => bail!("{flag}: `{given}` is not a number, or is too large"),
     }
     Ok(())
 }
@@ -112,7 +118,10 @@ pub(super) fn set_number<T: FromStr>(
 pub(crate) fn set_options(options: &mut Keys, given: &[String]) -> Result<()> {
     for option in given {
         let Some((name, value)) = option.split_once('=') else {
-            bail!("--option: `{option}` has no value; for example, domain-name=example.net");
+            bail!(
+                "--option: `{option}` has no value; use NAME=VALUE, such as \
+                 domain-name=example.net"
+            );
         };
         set_key(options, name, (!value.is_empty()).then(|| option_value(value)).transpose()?);
     }
@@ -126,7 +135,8 @@ pub(super) fn option_value(text: &str) -> Result<Value> {
         Some(value) => Ok(value),
         None if text.starts_with('{') && text.contains('=') => {
             bail!(
-                "`{text}` is not a TOML table; for example, {{ value = \"x\", send = \"always\" }}"
+                "`{text}` is not a valid TOML table; expected a table such as {{ value = \"x\", \
+                 send = \"always\" }}"
             )
         }
         None => Ok(text.into()),

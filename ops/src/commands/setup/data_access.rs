@@ -20,7 +20,7 @@ pub(super) fn drop_in(data: &Path) -> Result<Option<String>> {
     if data.starts_with(DATA_DIR) {
         return Ok(None);
     }
-    let refused = |reason| format!("the data directory cannot be {}: {reason}", data.display());
+    let refused = |reason| format!("cannot use {} as the data directory: {reason}", data.display());
     if let Some(folder) = UNUSABLE.into_iter().find(|folder| data.starts_with(folder)) {
         bail!(refused(format!(
             "the service cannot store data in {folder}; choose a directory in /srv or /var/lib"
@@ -28,11 +28,18 @@ pub(super) fn drop_in(data: &Path) -> Result<Option<String>> {
     }
     let is_plain = |text: &&str| !text.contains(|it: char| it.is_control() || "\"\\%".contains(it));
     let Some(text) = data.to_str().filter(is_plain).filter(|_| data.is_absolute()) else {
-        bail!(refused("use an absolute path without \", \\ or %".to_owned()));
+        bail!(refused(
+            "use an absolute path that contains no double quotes, backslashes or percent signs"
+                .to_owned()
+        ));
     };
     Ok(Some(format!(
-        "# Written by `leasehold setup`, for `data_dir` in member.toml.\n\
-         [Unit]\nRequiresMountsFor=\"{text}\"\n\n[Service]\nReadWritePaths=\"{text}\"\n"
+        "# Written by `leasehold setup` to give the service access to the `data_dir` set in \
+         member.toml.\n\
+         [Unit]\n\
+         RequiresMountsFor=\"{text}\"\n\
+         \n[Service]\n\
+         ReadWritePaths=\"{text}\"\n"
     )))
 }
 

@@ -43,11 +43,12 @@ pub(super) fn adopt(
         &arguments.admin,
     );
     write_readable(path, &text).with_context(|| format!("cannot write {}", path.display()))?;
-    println!("{}: enabled DHCPv4 and DHCPv6 for the subnets of the cluster", path.display());
+    println!("{}: enabled DHCPv4 and DHCPv6 to match the cluster's subnets", path.display());
     let restarted = Command::new("systemctl").args(["restart", SERVICE]).status();
     ensure!(
         restarted.context("cannot run systemctl")?.success(),
-        "the service does not start with both families; see `journalctl -u leasehold`"
+        "the service failed to start with both DHCPv4 and DHCPv6 enabled; see `journalctl -u \
+         leasehold`"
     );
     Ok(true)
 }

@@ -40,11 +40,12 @@ pub(crate) struct ClientSettings {
 /// The settings of the admin port.
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct AdminSettings {
-    /// Open the console and the API to other machines, with TLS on port 6780
+    /// Allow other machines to access the web console and the API over HTTPS on port 6780
     #[arg(long)]
     pub(crate) open_console: bool,
-    /// A DNS name or network of members that will join, for the name constraints of the new cluster's
-    /// CA. Can be repeated. Default: this machine, its network and private addresses
+    /// A DNS name or IP network that the new cluster's CA may issue certificates for. Repeat to
+    /// cover all members that will join. Default: this machine, its network and the private address
+    /// ranges
     #[arg(long, value_name = "NAME", value_parser = ops_config::ca_name, conflicts_with_all = ["join", "restore"])]
     pub(crate) ca_name: Vec<String>,
 }
@@ -61,13 +62,14 @@ pub(crate) fn member_toml(
     let role = if links.interface().is_some() { Role::Server } else { Role::Witness }.as_str();
     let line = |setting: String, comment: &str| format!("{setting:<33} # {comment}\n");
     let mut text = format!(
-        "# Settings of this member. Created by `leasehold setup`; all keys: \
-         {SAMPLES}/member.toml\n\
-         # After a change: `leasehold config check --member FILE`, then `systemctl restart \
-         leasehold`\n\n[member]\n"
+        "# Settings for this member, created by `leasehold setup`. For all available settings, \
+         see {SAMPLES}/member.toml\n\
+         # After editing this file, run `leasehold config check --member FILE`, then `systemctl \
+         restart leasehold`\n\
+         \n[member]\n"
     );
     if let Some(id) = id {
-        text += &line(format!("id = {id}"), "unique in the cluster, never reused");
+        text += &line(format!("id = {id}"), "must be unique in the cluster; never reuse an id");
     }
     if !name.is_empty() {
         text += &format!("name = {name:?}\n");
@@ -76,23 +78,28 @@ pub(crate) fn member_toml(
     if let Some(ClientLink { interface, address, .. }) = &links.ipv4 {
         text += "[dhcp]\n";
         let interfaces = format!("interfaces = [\"{interface}\"]");
-        text += &line(interfaces, "directly attached links to serve");
+        text += &line(interfaces, "serve directly attached clients on these interfaces");
         let listen = format!("listen = [\"{address}:{BOOTP_PORT_SERVER}\"]");
-        text += &line(listen, "for relay agents and renewals");
+        text += &line(listen, "receives relayed requests and unicast renewals");
         text += &format!("server_id = \"{address}\"\n\n");
     }
     text.extend(links.ipv6.iter().map(|link| link.member_section()));
     let peer = SocketAddr::new(peer, PEER_PORT);
-    text += &format!("[peer]\n{}\n", line(format!("listen = \"{peer}\""), "for the other members"));
+    text += &format!(
+        "[peer]\n{}\n",
+        line(format!("listen = \"{peer}\""), "accepts connections from the other members")
+    );
     let (address, comment) = match (admin.open_console, peer.is_ipv4()) {
-        (false, _) => ("127.0.0.1", "\"0.0.0.0:6780\" allows remote access"),
-        (true, true) => ("0.0.0.0", "console and API, with TLS"),
-        (true, false) => ("[::]", "console and API, with TLS"),
+        (false, _) => ("127.0.0.1", "use \"0.0.0.0:6780\" to allow remote access"),
+        (true, true) => ("0.0.0.0", "serves the web console and the API over HTTPS"),
+        (true, false) => ("[::]", "serves the web console and the API over HTTPS"),
     };
     text += &format!("[admin]\n{}", line(format!("listen = \"{address}:6780\""), comment));
     if !admin.ca_name.is_empty() {
-        text +=
-            &line(format!("ca_names = {:?}", admin.ca_name), "read when the cluster is created");
+        text += &line(
+            format!("ca_names = {:?}", admin.ca_name),
+            "used only when the cluster is created",
+        );
     }
     text
 }
@@ -113,7 +120,7 @@ pub(crate) fn network_toml(
     let pool_list: Vec<String> = pools.iter().map(|pool| format!("\"{pool}\"")).collect();
     let mut text = String::new();
     if !settings.name_servers.is_empty() || settings.domain.is_some() {
-        text.push_str("[options]                         # for all clients\n");
+        text.push_str("[options]                         # sent to all clients\n");
     }
     if !settings.name_servers.is_empty() {
         let servers: Vec<String> =

@@ -78,9 +78,9 @@ impl ClientLink6 {
             some => texts(some).join(", "),
         };
         format!(
-            "DHCPv6 clients on {} get\n  an address   {}\n  name servers {name_servers}\n\
-             The router of the link must advertise {} and set the M (managed) flag. Leasehold sends \
-             no router advertisements.",
+            "DHCPv6 clients on {} will get\n  an address   {}\n  name servers {name_servers}\n\
+             The router on the link must advertise {} and set the M (managed) flag. Leasehold \
+             does not send router advertisements.",
             self.interface,
             self.pool(),
             self.prefix

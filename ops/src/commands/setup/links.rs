@@ -50,10 +50,13 @@ impl ClientLinks {
                 bail!("there is no interface {name}")
             }
             (0, Some(name)) => bail!(
-                "{name} is down, or has no IPv6 address with a /64. The server needs one in its \
-                 clients' subnet: `ip link set {name} up; ip address add fd00:5::1/64 dev {name}`"
+                "{name} is down, or has no IPv6 address in a /64. The server needs an address in \
+                 the clients' subnet; for example, run `ip link set {name} up; ip address add \
+                 fd00:5::1/64 dev {name}`"
             ),
-            (0, None) => bail!("no interface is up with a non-link-local IPv6 address in a /64"),
+            (0, None) => bail!(
+                "no active interface has a global or unique local IPv6 address with a /64 prefix"
+            ),
             _ => bail!("specify the interface that faces your clients: {}", list.join(", ")),
         }
     }
@@ -99,15 +102,17 @@ fn choose_link(
             let link = links.iter().find(|link| link.interface == name).cloned();
             link.with_context(|| match interfaces.contains_key(name) {
                 true => format!(
-                    "{name} is down, or has no IPv4 address. The server needs one in its clients' \
-                     subnet: `ip link set {name} up; ip address add 192.168.5.1/24 dev {name}`"
+                    "{name} is down, or has no IPv4 address. The server needs an address in the \
+                     clients' subnet; for example, run `ip link set {name} up; ip address add \
+                     192.168.5.1/24 dev {name}`"
                 ),
                 false => format!("there is no interface {name}; usable interfaces: {list}"),
             })
         }
         (None, [link]) => Ok(link.clone()),
         (None, []) => bail!(
-            "no interface is up with an IPv4 address; the server needs one in its clients' subnet"
+            "no active interface has an IPv4 address; the server needs an address in the clients' \
+             subnet"
         ),
         (None, _) => bail!("specify the interface that faces your clients: {list}"),
     }
@@ -190,7 +195,7 @@ mod tests {
         check(5, Some("eth0"), Ok("eth0 192.0.2.0/24"));
         check(4, None, Ok("eth1 10.0.0.0/24"));
         check(5, None, Err("eth0 (192.0.2.7), eth1 (10.0.0.1)"));
-        check(3, None, Err("no interface is up"));
+        check(3, None, Err("no active interface"));
         check(5, Some("eth2"), Err("eth2 is down"));
         check(5, Some("eth9"), Err("there is no interface eth9"));
     }

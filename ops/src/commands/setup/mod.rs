@@ -49,43 +49,51 @@ const LOG_LINES: &str = "5";
 
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
-    /// The interface that faces the clients, such as eth1. Default: the only one with an address
+    /// The interface that faces the clients, such as eth1. Can be omitted if only one interface has
+    /// an IP address
     interface: Option<String>,
-    /// Serve DHCPv4, DHCPv6 or both. Default: the families of the cluster being joined or restored;
-    /// otherwise ipv4, or ipv6 if the interface has no IPv4 address
+    /// Serve DHCPv4, DHCPv6 or both. When joining or restoring a cluster, the default matches that
+    /// cluster. For a new cluster, the default is ipv4, or ipv6 if the interface has no IPv4
+    /// address
     #[arg(long, value_enum, conflicts_with = "witness")]
     family: Option<Family>,
-    /// Join the cluster of this member. Reads the token from standard input. Default: a new cluster
+    /// Join an existing cluster through the member at this address, instead of creating a new
+    /// cluster. Reads the join token from standard input
     #[arg(long, value_name = "HOST[:PORT]")]
     join: Option<String>,
-    /// The id of this member, which must never have been used. Default: chosen by the cluster
+    /// This member's id, which must not have been used in the cluster before. Default: chosen by
+    /// the cluster
     #[arg(long, value_name = "ID")]
     id: Option<NonZeroU32>,
-    /// Restore from this backup file, when no member is left
+    /// Restore the cluster from this backup file. Use this only if all members have been lost
     #[arg(long, value_name = "FILE", conflicts_with = "join")]
     restore: Option<PathBuf>,
-    /// File that contains the backup's password. Default: prompt if the backup is encrypted
+    /// File containing the backup password. Default: prompt for the password if the backup is
+    /// encrypted
     #[arg(long, value_name = "FILE", requires = "restore")]
     password_file: Option<PathBuf>,
-    /// Renew the leases in the backup. Safe only if no client has released its lease since
+    /// Allow clients to renew the leases recorded in the backup. This is safe only if no client has
+    /// released its lease since the backup was taken
     #[arg(long, requires = "restore")]
     renew_known_leases: bool,
-    /// Serve all clients immediately after the restore, as after `cluster resume`
+    /// Serve all clients immediately after the restore, at the risk of assigning duplicate
+    /// addresses (equivalent to running `cluster resume`)
     #[arg(long, requires = "restore")]
     resume: bool,
-    /// Set up a witness, which only votes and stores data, so that a pair keeps its quorum when a
-    /// server fails
+    /// Set up a witness: a member that votes and stores data but does not serve clients. A witness
+    /// lets a two-server cluster keep its quorum if one server fails
     #[arg(long, requires = "join", conflicts_with = "interface")]
     witness: bool,
     #[command(flatten)]
     admin: AdminSettings,
-    /// The member.toml to write. An existing one is not changed
+    /// Path of the member.toml file to create. An existing file is left unchanged
     #[arg(long, value_name = "FILE", default_value = CONFIG)]
     config: PathBuf,
-    /// Data directory of the new member
+    /// Data directory for the new member
     #[arg(long, value_name = "DIR", default_value = DATA_DIR)]
     data: PathBuf,
-    /// Create a new cluster even if members of an existing one are connecting to this machine
+    /// Create a new cluster even if members of an existing cluster are trying to connect to this
+    /// machine
     #[arg(long, conflicts_with_all = ["join", "restore"])]
     force: bool,
     /// Do not ask for confirmation
@@ -94,7 +102,7 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<()> {
-    let interfaces = interfaces().context("cannot list the interfaces of this machine")?;
+    let interfaces = interfaces().context("cannot list this machine's network interfaces")?;
     let join = arguments.join.as_deref().map(first_config::peer_address);
     let path = &arguments.config;
     let had_config = path.exists();
@@ -165,7 +173,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
 /// Refuses flags that an existing member.toml contradicts, so that none is silently ignored.
 fn check_admin(wanted: &AdminSettings, config: &MemberConfig) -> Result<()> {
     let (listen, names) = (config.admin.listen, &wanted.ca_name);
-    let restart = "under [admin], run `systemctl restart leasehold`, and repeat this command";
+    let restart = "in the [admin] section, run `systemctl restart leasehold`, and then run this \
+         command again";
     if wanted.open_console && listen.ip().is_loopback() {
         let any = if config.peer.ip().is_ipv4() { "0.0.0.0" } else { "[::]" };
         bail!("--open-console: set listen = \"{any}:{}\" {restart}", listen.port());
@@ -182,13 +191,15 @@ fn check_admin(wanted: &AdminSettings, config: &MemberConfig) -> Result<()> {
 fn check_family(wanted: Option<Family>, config: &MemberConfig) -> Result<()> {
     let missing = match wanted {
         Some(Family::Ipv4 | Family::All) if config.dhcp.is_none() => {
-            "[dhcp] with listen and server_id"
+            "a [dhcp] section that sets `listen` and `server_id`"
         }
-        Some(Family::Ipv6 | Family::All) if config.dhcp6.is_none() => "[dhcp6] with interfaces",
+        Some(Family::Ipv6 | Family::All) if config.dhcp6.is_none() => {
+            "a [dhcp6] section that sets `interfaces`"
+        }
         _ => return Ok(()),
     };
     bail!(
-        "--family: add {missing} and run `systemctl restart leasehold`; then add a subnet with \
+        "--family: add {missing}, and run `systemctl restart leasehold`; then add a subnet with \
          `leasehold subnet add`"
     )
 }
@@ -214,7 +225,7 @@ fn write_config(
     };
     let peer = match join {
         Some(member) => own_address_towards(member)?,
-        None => links.address().context("--witness: needs --join")?,
+        None => links.address().context("--witness requires --join")?,
     };
     let name = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
     let name = name.trim().split('.').next().unwrap_or_default();
@@ -231,7 +242,10 @@ fn write_config(
 }
 
 fn no_room(link: &ClientLink) -> String {
-    format!("{} has no addresses available for clients in {}", link.interface, link.prefix)
+    format!(
+        "cannot create a pool on {}: subnet {} has no addresses available for clients",
+        link.interface, link.prefix
+    )
 }
 
 /// Writes a file without secrets. The service has another user, which must read it.
@@ -276,8 +290,12 @@ fn confirm_clients(
     println!("Looking for other DHCP servers on {name} ...");
     // Any bits of a random number are random, too.
     let xid = SystemClock.draw().context("cannot get random numbers from the system")? as u32;
-    let cannot_send =
-        || format!("cannot send on {name}; run this as root, and check that the interface is up");
+    let cannot_send = || {
+        format!(
+            "cannot send packets on {name}; run this command as root, and check that the \
+             interface is up"
+        )
+    };
     if let Some(link) = &links.ipv4 {
         let settings = client_settings(link);
         let (_, pools) =
@@ -311,7 +329,8 @@ fn confirm_clients(
         text.push_str(&format!(
             "\nWARNING: {others} IS ALREADY ANSWERING DHCP CLIENTS ON {name}. Stop that server \
              first, or clients will get addresses from\n\
-             both. `leasehold import` can migrate its configuration and leases."
+             both servers. `leasehold import` can migrate the other server's configuration and \
+             leases."
         ));
     }
     if yes {
@@ -324,18 +343,19 @@ fn confirm_clients(
 fn plan(link: &ClientLink, settings: &ClientSettings, pools: &[AddressRange]) -> String {
     let name_servers: Vec<String> = settings.name_servers.iter().map(Ipv4Addr::to_string).collect();
     let name_servers = match name_servers.is_empty() {
-        true => "none, so clients cannot resolve names".to_owned(),
+        true => "none, so clients will not be able to resolve names".to_owned(),
         false => name_servers.join(", "),
     };
     let router = match settings.router {
         Some(router) => router.to_string(),
-        None => "none, so clients can reach only this link".to_owned(),
+        None => "none, so clients will be able to reach only the local subnet".to_owned(),
     };
     let pools: Vec<String> = pools.iter().map(AddressRange::to_string).collect();
     format!(
-        "Clients on {} get\n  an address   {}\n  router       {router}\n  name servers \
-         {name_servers}\nCheck that none of these addresses is already in use. You can change \
-         these settings later with `leasehold config`.",
+        "Clients on {} will get\n  an address   {}\n  router       {router}\n  name servers \
+         {name_servers}\n\
+         Check that none of these addresses is already in use. You can change these settings \
+         later with `leasehold config`.",
         link.interface,
         pools.join(", "),
     )
@@ -350,8 +370,8 @@ fn start(arguments: &Arguments, config: &MemberConfig) -> Result<AdminClient> {
     let path = arguments.config.display();
     if !is_for_service(arguments) {
         bail!(
-            "the member is not running, and systemd is not available to start it. Start \
-             `leasehold serve --config {path}`, then repeat this command to continue"
+            "the member is not running, and systemd is not available to start it. Run `leasehold \
+             serve --config {path}`, then repeat this command to continue"
         );
     }
     let started = Command::new("systemctl").args(["enable", "--now", SERVICE]).status();
@@ -361,7 +381,9 @@ fn start(arguments: &Arguments, config: &MemberConfig) -> Result<AdminClient> {
             .output();
         let log = log.map(|log| String::from_utf8_lossy(&log.stdout).into_owned());
         bail!(
-            "the service failed to start. Fix the problem in its log, and repeat this command:\n{}",
+            "the service failed to start. Fix the problem shown in the log below, and run this \
+             command again:\n\
+             {}",
             log.unwrap_or_default().trim_end()
         );
     }
@@ -408,11 +430,12 @@ fn not_serving(config: &MemberConfig, cluster: &Cluster) -> String {
             }
             _ => None,
         });
-        return format!("{name} serves no clients: {shown}. {}", advice.unwrap_or_default());
+        return format!("{name} is not serving clients: {shown}. {}", advice.unwrap_or_default());
     }
     format!(
-        "cluster {} is running without {name}, which was lost or removed. To add it again, get a \
-         token with `leasehold cluster token` on a server. Then, on this machine:\n\
+        "cluster {} is running without {name}, which was removed or declared lost. To rejoin, get \
+         a token by running `leasehold cluster token` on an active server. Then run this command \
+         on this machine:\n\
          \x20 leasehold cluster rejoin --peer SERVER:6747",
         cluster.cluster.as_deref().unwrap_or_default(),
     )
@@ -436,7 +459,8 @@ fn apply_network(
     }
     if parts.is_empty() {
         println!(
-            "next: `leasehold config apply network.toml`; until then no client gets an address"
+            "next: run `leasehold config apply network.toml`; no addresses will be assigned until \
+             a configuration is applied"
         );
         return Ok(());
     }
@@ -451,11 +475,15 @@ fn result(config: &MemberConfig, cluster: &Cluster) -> String {
     let (protocols, interfaces, hint) = match (&config.dhcp, &config.dhcp6) {
         (None, None) => return format!("{name} is running as a witness"),
         (Some(dhcp), None) => ("DHCP", &dhcp.interfaces, ""),
-        (None, Some(dhcp6)) => ("DHCPv6", &dhcp6.interfaces, "; add --family ipv6"),
-        (Some(dhcp), Some(_)) => ("DHCP and DHCPv6", &dhcp.interfaces, "; add --family all"),
+        (None, Some(dhcp6)) => {
+            ("DHCPv6", &dhcp6.interfaces, "; add --family ipv6 to see IPv6 leases")
+        }
+        (Some(dhcp), Some(_)) => {
+            ("DHCP and DHCPv6", &dhcp.interfaces, "; add --family all to include IPv6 leases")
+        }
     };
     let mut text = format!(
-        "{name} answers {protocols} clients on {}\n\
+        "{name} is serving {protocols} clients on {}\n\
          next:  leasehold lease list      list the leases{hint}\n\
          \x20      leasehold config show     show the configuration; change it with `leasehold \
          config apply`",
@@ -463,17 +491,19 @@ fn result(config: &MemberConfig, cluster: &Cluster) -> String {
     );
     if !config.admin.listen.ip().is_loopback() {
         text.push_str(&format!(
-            "\n       leasehold console         signs you in at {}; the browser warns until it trusts\n\
-             \x20                                what `leasehold cluster certificates --authority` prints",
+            "\n       leasehold console         sign in at {}; your browser will show a warning \
+             until you trust\n\
+             \x20                                the CA certificate printed by `leasehold cluster \
+             certificates --authority`",
             config.console_url()
         ));
     }
     let next = match cluster.members.len() {
-        1 => "a second server, for failover",
+        1 => "a second server for failover",
         2 => "a witness, so that the cluster keeps its quorum if a server fails",
         _ => return text,
     };
-    text.push_str(&format!("\n       leasehold cluster token   for {next}"));
+    text.push_str(&format!("\n       leasehold cluster token   get a token to add {next}"));
     text
 }
 
@@ -502,7 +532,7 @@ mod tests {
             let text = not_serving(&config, &cluster);
             assert!(parts.iter().all(|part| text.contains(part)), "{text}");
         };
-        let advice = "dhcp-a serves no clients: no quorum. The server has been without a quorum for too long to grant more leases. Start or reconnect another member. If";
+        let advice = "dhcp-a is not serving clients: no quorum. The server has been without a quorum for so long that it may no longer grant leases. Start or reconnect another member. If";
         check(SilentReason::NoQuorum, false, &[advice]);
         let steps = ["cluster office is running without dhcp-a", "leasehold cluster rejoin"];
         check(SilentReason::Replaced, true, &steps);

@@ -102,7 +102,10 @@ fn wrong_usage_is_refused_with_what_to_do() {
     let one = "specify exactly one of --ip, --mac, --client-id, --remote-id, --relay-id or --all";
     check("--ip 10.0.0.1 --all", one);
     check("--ip 10.0.0.1 --mac 02:00:00:00:00:07", one);
-    check("--mac 2", "--mac: `2` is not a hardware address; for example, \"00:16:3e:00:00:07\"");
+    check(
+        "--mac 2",
+        "--mac: `2` is not a hardware address; use a value such as \"00:16:3e:00:00:07\"",
+    );
     check("--active --udp", "--active requires TCP; omit --udp");
     check(
         "--all --tls --ca /nowhere/ca",
@@ -200,7 +203,7 @@ fn arguments_of_the_other_family_are_refused_by_name() {
         ("--all --dialect draft", "--dialect draft requires"),
         ("--all --server 192.0.2.1", "--server: IPv4 and IPv6"),
         ("--all --request routers", "--request: `routers` is not a DHCPv6 option"),
-        ("--all --ip ::1", "specify one of"),
+        ("--all --ip ::1", "specify only one of"),
     ] {
         let error = planned6(line).expect_err(line);
         assert!(error.starts_with(expected), "{line}: {error}");

@@ -68,7 +68,7 @@ fn key(arguments: &Arguments) -> Result<QueryKey6> {
     }
     // With --active, --all asks for the present leases of any key first.
     if keys.len() + usize::from(arguments.all && !arguments.active) > 1 {
-        bail!("specify one of --ip, --duid, --remote-id, --relay-id or --all");
+        bail!("specify only one of --ip, --duid, --remote-id, --relay-id or --all");
     }
     Ok(keys.pop().unwrap_or(QueryKey6::Link))
 }
