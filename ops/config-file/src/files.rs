@@ -136,7 +136,11 @@ pub(crate) fn merge<'a>(
             }
             _ => {
                 let file = part_of(parts, known_offset).name.unwrap_or("an earlier file");
-                problems.add(offset, &key, format!("is also set in {file}; remove one of them"));
+                problems.add(
+                    offset,
+                    &key,
+                    format!("this key is also set in {file}; set it in only one file"),
+                );
             }
         }
     }
@@ -184,7 +188,7 @@ mod tests {
         check(&[("a", one), ("b", "[lease]\nmax = 4\n"), ("c", "")], Ok(&["2", "1", "4"]));
         check(
             &[("a", one), ("b", "\n[lease]\nmin = 5")],
-            Err("b:3: lease.min: is also set in a; remove one of them"),
+            Err("b:3: lease.min: this key is also set in a; set it in only one file"),
         );
         // The key does not belong to the subnet of the file before.
         check(

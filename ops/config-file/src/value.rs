@@ -10,7 +10,7 @@ const UNITS: [(char, u64); 5] = [('w', 604_800), ('d', 86_400), ('h', 3600), ('m
 /// # Errors
 /// The problem, as a text for the operator.
 pub fn duration(text: &str) -> Result<u32, String> {
-    let wrong = || format!("`{text}` is not a duration; for example, \"12h\" or \"1h30m\"");
+    let wrong = || format!("`{text}` is not a duration; use a value such as \"12h\" or \"1h30m\"");
     let (mut rest, mut total, mut units) = (text, 0u64, &UNITS[..]);
     while !rest.is_empty() {
         let digits_len = rest.find(|c: char| !c.is_ascii_digit()).ok_or_else(wrong)?;
@@ -64,7 +64,7 @@ pub fn address(text: &str) -> Result<Ipv4Addr, String> {
 /// The problem, as a text for the operator.
 pub fn socket_v4(text: &str) -> Result<SocketAddrV4, String> {
     text.parse().map_err(|_| {
-        format!("`{text}` is not an IPv4 address and port; for example, \"192.0.2.1:67\"")
+        format!("`{text}` is not an IPv4 address and port; use a value such as \"192.0.2.1:67\"")
     })
 }
 
@@ -76,7 +76,7 @@ pub fn socket(text: &str) -> Result<SocketAddr, String> {
     text.parse().map_err(|_| {
         let is_ipv6 = text.matches(':').count() > 1;
         let example = if is_ipv6 { "[2001:db8::1]:6747" } else { "192.0.2.1:6747" };
-        format!("`{text}` is not an address and port; for example, \"{example}\"")
+        format!("`{text}` is not an address and port; use a value such as \"{example}\"")
     })
 }
 

@@ -48,10 +48,11 @@ pub(crate) fn read(
     base: &Path,
     own: Option<(&str, Role)>,
 ) -> Option<BootstrapConfig> {
-    let example = "for example, members = [{ name = \"dhcp-a\", address = \"192.0.2.1:6747\" }, …]";
+    let example = "list all members, such as members = [{ name = \"dhcp-a\", address = \
+        \"192.0.2.1:6747\" }, …]";
     let members = section.need("members", example).and_then(|item| read_members(&item, own));
     let secret_file = section
-        .need("secret_file", "specify a file with at least 32 random characters")
+        .need("secret_file", "specify a file containing at least 32 random characters")
         .and_then(|item| path(&item, base));
     let network = section.take("network").and_then(|item| path(&item, base));
     let create = section.take("create").and_then(|item| item.boolean()).unwrap_or(true);
@@ -68,15 +69,18 @@ fn read_members(list: &ConfigValue<'_>, own: Option<(&str, Role)>) -> Option<Vec
         }
     }
     if members.len() < 2 || members.iter().all(|member| member.role == Role::Witness) {
-        list.fail("needs at least two members, including a server; for a single server, run `leasehold cluster init`");
+        list.fail(
+            "the cluster needs at least two members, at least one of which is a server; to set \
+             up a single server, run `leasehold cluster init`",
+        );
     }
     let (name, role) = own?;
     match members.iter().find(|member| member.name == name) {
         None => {
-            list.fail(format!("does not list this member; add {name}, or correct `member.name`"))
+            list.fail(format!("this member is not listed; add {name}, or correct `member.name`"))
         }
         Some(listed) if listed.role != role => list.fail(format!(
-            "lists {name} as a {}, but `member.role` is {}",
+            "{name} is listed as a {}, but `member.role` is {}",
             listed.role.as_str(),
             role.as_str()
         )),
@@ -87,9 +91,11 @@ fn read_members(list: &ConfigValue<'_>, own: Option<(&str, Role)>) -> Option<Vec
 
 fn read_member(item: &ConfigValue<'_>) -> Option<ListedMember> {
     let mut section = item.section()?;
-    let name = section.need("name", "specify its `member.name`").and_then(|item| item.text());
+    let name = section
+        .need("name", "specify the member's name, as set in `member.name`")
+        .and_then(|item| item.text());
     let address = section
-        .need("address", "for example, address = \"dhcp-a.example.net:6747\"")
+        .need("address", "add a setting such as address = \"dhcp-a.example.net:6747\"")
         .and_then(|item| item.parse(PeerAddress::parse));
     let role =
         section.take("role").map_or(Some(Role::Server), |item| item.parse(crate::member::role));
@@ -115,11 +121,16 @@ mod tests {
         assert_eq!(config.peer.advertise.to_string(), "w.example.net:6747");
         assert_eq!(config.bootstrap.unwrap().founder().unwrap().name, "a");
         for (from, to, expected) in [
-            (r#""w", role"#, r#""x", role"#, "does not list this member; add x"),
-            (r#"6747", role = "witness""#, r#"6747""#, "lists w as a server"),
+            (r#""w", role"#, r#""x", role"#, "this member is not listed; add x"),
+            (r#"6747", role = "witness""#, r#"6747""#, "w is listed as a server"),
             (r#"name = "a""#, r#"name = "w""#, "listed twice"),
             (r#"{ name = "a", address = "192.0.2.1:6747" },"#, "", "at least two members"),
-            (r#"0:6747" }"#, r#"0:6747", advertise = "x:1" }"#, "differs from w.example.net:6747"),
+            (
+                r#"0:6747" }"#,
+                r#"0:6747", advertise = "x:1" }"#,
+                "`bootstrap.members` \
+                (w.example.net:6747)",
+            ),
             ("192.0.2.1:6747", "192.0.2.1", "m.toml:8: "),
         ] {
             let error = crate::member("m.toml", &FILE.replace(from, to)).unwrap_err().to_string();

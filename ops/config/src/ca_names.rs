@@ -46,8 +46,8 @@ pub fn ca_name(text: &str) -> Result<String, String> {
     match is_domain || network(text).is_some() {
         true => Ok(text.to_ascii_lowercase()),
         false => Err(format!(
-            "`{text}` is neither a DNS name nor a network; for example, dhcp.example.net \
-             (including its subdomains) or 198.51.100.0/24"
+            "`{text}` is neither a DNS name nor a network; use a name such as dhcp.example.net \
+             (which includes its subdomains) or a network such as 198.51.100.0/24"
         )),
     }
 }

@@ -8,96 +8,99 @@ use utoipa::ToSchema;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub struct HostEntry {
-    /// Its unique name.
+    /// The reservation's unique name.
     pub name: String,
-    /// The name of its VPN in network.toml; absent for the global one.
+    /// The host's VPN (VRF), as named in network.toml. Omitted for the global address space.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub vpn: Option<String>,
-    /// The subnet on whose link it applies; absent if it applies everywhere in its VPN.
+    /// Limits the reservation to the link that contains this subnet. If omitted, the reservation
+    /// applies throughout its VPN.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub subnet: Option<String>,
-    /// Hardware addresses.
+    /// The host's MAC addresses.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
     pub mac: Vec<String>,
     /// Client identifiers in hexadecimal.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
     #[serde(alias = "client_id")]
     pub client_id: Vec<String>,
-    /// Agent Circuit IDs: text, or hexadecimal after `0x`.
+    /// Agent Circuit IDs, as text or in hexadecimal with a `0x` prefix.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
     #[serde(alias = "circuit_id")]
     pub circuit_id: Vec<String>,
-    /// Agent Remote IDs, as `circuit-id`.
+    /// Agent Remote IDs, as text or in hexadecimal with a `0x` prefix.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
     #[serde(alias = "remote_id")]
     pub remote_id: Vec<String>,
-    /// Subscriber-IDs, as `circuit-id`.
+    /// Subscriber-IDs, as text or in hexadecimal with a `0x` prefix.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
     #[serde(alias = "subscriber_id")]
     pub subscriber_id: Vec<String>,
-    /// Relay Agent Identifiers, as `circuit-id`.
+    /// Relay Agent Identifiers, as text or in hexadecimal with a `0x` prefix.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
     #[serde(alias = "relay_id")]
     pub relay_id: Vec<String>,
-    /// Addresses that are reserved for it, at most one in each subnet.
+    /// IPv4 addresses reserved for the host, at most one per subnet.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
     pub address: Vec<String>,
-    /// Option 12 for this client.
+    /// The host name sent to the client (option 12).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hostname: Option<String>,
-    /// Its lease time, such as `7d` or `infinite`; absent for that of its class or subnet.
+    /// The lease time, such as `7d` or `infinite`. Defaults to the class or subnet lease time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lease: Option<String>,
-    /// The fields of the header for booting.
+    /// The host's network boot settings.
     #[serde(skip_serializing_if = "HostBoot::is_empty")]
     pub boot: HostBoot,
-    /// Options with the names and values of network.toml.
+    /// DHCP options, keyed by name, in the same format as in network.toml.
     #[serde(skip_serializing_if = "Map::is_empty")]
     #[schema(value_type = Object)]
     pub options: Map<String, Value>,
-    /// Classes that it belongs to, regardless of their expressions.
+    /// Classes that the host is assigned to, regardless of their `match` expressions.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
     pub classes: Vec<String>,
-    /// It gets no address.
+    /// If true, the host is blocked and is not assigned an address.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub blocked: bool,
     /// A free-form note.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
-    /// The groups that it belongs to, for synchronizations.
+    /// Labels that group host reservations, so that a bulk sync can be limited to one group.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
     pub labels: Vec<String>,
-    /// Its DUIDs, reservations and options for DHCPv6. A change that omits this field keeps them,
-    /// and null removes them.
+    /// The host's DHCPv6 settings. In an update, omit this field to keep the current settings,
+    /// or set it to null to remove them.
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "present")]
     #[schema(value_type = Option<HostEntry6>)]
     pub ipv6: Option<Option<Box<HostEntry6>>>,
-    /// The version that was read. If a change includes it, only that version is replaced.
+    /// The object's version. If an update includes this field, the update succeeds only if the
+    /// stored version still matches.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
 }
 
-/// The part of a host that only DHCPv6 uses.
+/// The DHCPv6 settings in a host reservation.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct HostEntry6 {
-    /// The IPv6 subnet on whose link it applies. For DHCPv4, the host then applies only in its
-    /// `subnet`.
+    /// Limits the reservation to the link that contains this IPv6 subnet. The reservation then
+    /// applies to DHCPv4 only if the top-level `subnet` field is also set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub subnet: Option<String>,
-    /// Its valid lifetime, such as `7d`. The preferred lifetime is half of it.
+    /// The valid lifetime, such as `7d`. The preferred lifetime is half of this value.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lease: Option<String>,
-    /// DUIDs in hexadecimal. The host is also matched by its `mac` and its line identifiers.
+    /// DUIDs in hexadecimal. The host is also matched by its MAC addresses and subscriber line
+    /// identifiers.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
     pub duid: Vec<String>,
-    /// IPv6 addresses that are reserved for it, at most one in each subnet.
+    /// IPv6 addresses reserved for the host, at most one per subnet.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
     pub address: Vec<String>,
-    /// Prefixes that are reserved for it.
+    /// Delegated prefixes reserved for the host.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
     pub prefix: Vec<String>,
-    /// Options with the names and values of `[options6]`.
+    /// DHCPv6 options, keyed by name, in the same format as `[options6]` in network.toml.
     #[serde(skip_serializing_if = "Map::is_empty")]
     #[schema(value_type = Object)]
     pub options: Map<String, Value>,
@@ -119,23 +122,23 @@ impl HostEntry {
     }
 }
 
-/// The boot server and boot file of a host.
+/// A host's network boot settings.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct HostBoot {
-    /// siaddr.
+    /// The boot server's address (the `siaddr` field).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next_server: Option<String>,
-    /// sname.
+    /// The boot server's host name (the `sname` field).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub server_name: Option<String>,
-    /// The boot file.
+    /// The boot file name.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub file: Option<String>,
-    /// The boot file for iPXE, when the firmware has chain-loaded it as `file`.
+    /// The boot script sent to iPXE clients in place of `file`, once iPXE has been chain-loaded.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub script: Option<String>,
-    /// The fields that stay empty, regardless of its classes and its subnet.
+    /// Boot fields to leave empty, even if the host's class or subnet sets them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub without: Vec<String>,
 }

@@ -44,14 +44,15 @@ pub fn changed_host(
     keys.extend(kept_keys.filter(|key| matches!(key, ReservationKey::Duid(_))).cloned());
     if keys.is_empty() || keys.len() > KEYS_LEN_MAX {
         return Err(format!(
-            "has {} identifiers; specify 1 to {KEYS_LEN_MAX} of mac, client-id, circuit-id, \
-             remote-id, subscriber-id, relay-id, ipv6.duid",
+            "the host has {} identifiers; specify 1 to {KEYS_LEN_MAX}, using mac, client-id, \
+             circuit-id, remote-id, subscriber-id, relay-id or ipv6.duid",
             keys.len()
         ));
     }
     if name.len() > NAME_LEN_MAX || name.chars().any(|c| c.is_control() || c == '/') {
         return Err(format!(
-            "name: must have at most {NAME_LEN_MAX} octets, and neither `/` nor control characters"
+            "name: must be at most {NAME_LEN_MAX} bytes long and must not contain `/` or control \
+             characters"
         ));
     }
     let vpn = entry.vpn.as_deref().unwrap_or_default();
@@ -65,15 +66,19 @@ pub fn changed_host(
         || kept.as_ref().is_some_and(|kept| kept.subnet6().is_some());
     if subnet.is_none() && has_subnet6 && !(entry.address.is_empty() && entry.client_id.is_empty())
     {
-        return Err(
-            "subnet: is missing; with only ipv6.subnet, the host does not apply to DHCPv4".into()
-        );
+        return Err("subnet: an IPv4 subnet is required, because a reservation that sets only \
+             ipv6.subnet does not apply to DHCPv4"
+            .into());
     }
     if subnet.is_none()
         && !has_subnet6
         && keys.iter().any(|key| matches!(key, ReservationKey::CircuitId(_)))
     {
-        return Err("circuit-id: is not unique across relay agents; add the subnet".into());
+        return Err(
+            "circuit-id: a circuit ID is not unique across relay agents; specify the subnet as \
+             well"
+                .into(),
+        );
     }
     if let Some(subnet) = subnet
         && !globals.settings.subnets.iter().any(|s| s.prefix == subnet && s.vpn.number() == vpn)
@@ -89,11 +94,14 @@ pub fn changed_host(
         let place = globals.settings.subnet_of(VpnAddress { vpn, ip: address });
         let place = place.filter(|place| subnet.is_none_or(|subnet| subnet == place.prefix));
         let Some(place) = place else {
-            return Err(format!("address: {address} is not in any subnet of this host"));
+            return Err(format!(
+                "address: {address} is not in any subnet where this reservation applies"
+            ));
         };
         if places.contains(&place.prefix) {
             return Err(format!(
-                "address: {address} is a second address in {}; only one is allowed",
+                "address: {address} is a second address in {}; a host can have only one address \
+                 per subnet",
                 place.prefix
             ));
         }
@@ -104,7 +112,9 @@ pub fn changed_host(
     let has_only_duids = keys.iter().all(|key| matches!(key, ReservationKey::Duid(_)));
     if has_only_duids && !addresses.is_empty() {
         return Err(
-            "address: DHCPv4 clients are not identified by DUID; add a mac or a client-id".into()
+            "address: DHCPv4 clients are not identified by DUID; add a `mac` or `client-id` to \
+             the reservation"
+                .into(),
         );
     }
     let is_ipv6_only = subnet.is_none() && has_subnet6 || has_only_duids;
@@ -114,7 +124,8 @@ pub fn changed_host(
         };
         if is_ipv6_only && !known.family.has_ipv6() {
             return Err(format!(
-                "classes: `{class}` applies only to DHCPv4 clients; set its family to all"
+                "classes: `{class}` applies only to DHCPv4 clients; set family = \"all\" in that \
+                 class"
             ));
         }
     }

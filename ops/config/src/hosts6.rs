@@ -22,8 +22,8 @@ pub(crate) fn read(
         && !settings.ipv6.subnets.iter().any(counts)
     {
         return Err(format!(
-            "ipv6: the host applies only on the link of {subnet}, which has no IPv6 subnet; put \
-             both subnets in the same network, or set ipv6.subnet"
+            "ipv6: the reservation is limited to subnet {subnet}, whose link has no IPv6 subnet; \
+             put the IPv4 and IPv6 subnets in the same shared network, or set ipv6.subnet"
         ));
     }
     let options =
@@ -46,7 +46,9 @@ pub(crate) fn read(
     let is_of_ipv4 = |key: &ReservationKey| matches!(key, ReservationKey::ClientIdentifier(_));
     if !leases.is_empty() && host.keys.iter().all(is_of_ipv4) {
         return Err(
-            "ipv6: DHCPv6 clients are not identified by client-id; add a mac or a duid".into()
+            "ipv6: DHCPv6 clients are not identified by client-id; add a `mac` or `duid` to the \
+             reservation"
+                .into(),
         );
     }
     leases.sort_unstable();
@@ -86,11 +88,11 @@ fn addresses(
         let address = reservations::address(text)?;
         let subnet = settings.ipv6.subnet_of(host.vpn, address);
         let Some(subnet) = subnet.filter(|subnet| counts(subnet)) else {
-            return Err(format!("{address} is not in any subnet of this host"));
+            return Err(format!("{address} is not in any subnet where this reservation applies"));
         };
         if addresses.iter().any(|other| subnet.prefix.contains(*other)) {
             return Err(format!(
-                "{address} is a second address in {}; only one is allowed",
+                "{address} is a second address in {}; a host can have only one address per subnet",
                 subnet.prefix
             ));
         }
@@ -102,7 +104,7 @@ fn addresses(
 fn prefixes(texts: &[String]) -> Result<Box<[Prefix6]>, String> {
     if texts.len() > HOST_PREFIXES_MAX {
         return Err(format!(
-            "has {} prefixes; the limit per host is {HOST_PREFIXES_MAX}",
+            "{} prefixes are listed; the limit per host is {HOST_PREFIXES_MAX}",
             texts.len()
         ));
     }

@@ -14,15 +14,15 @@ pub fn check(label: &str) -> Result<(), String> {
     }
     let shown: String = label.chars().take(LABEL_LEN_MAX).flat_map(char::escape_debug).collect();
     Err(format!(
-        "`{shown}` is not a valid label; use 1 to {LABEL_LEN_MAX} letters, digits or -_.: and \
-         begin with a letter or a digit"
+        "`{shown}` is not a valid label; use 1 to {LABEL_LEN_MAX} letters, digits or the \
+         characters `-_.:`, starting with a letter or a digit"
     ))
 }
 
 /// Checks the labels of one subnet or host.
 pub(crate) fn check_all(labels: &[String]) -> Result<(), String> {
     if labels.len() > LABELS_MAX {
-        return Err(format!("has {} labels; the limit is {LABELS_MAX}", labels.len()));
+        return Err(format!("{} labels are listed; the limit is {LABELS_MAX}", labels.len()));
     }
     labels.iter().enumerate().try_for_each(|(position, label)| {
         check(label)?;

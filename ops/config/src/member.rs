@@ -231,7 +231,10 @@ fn read(mut root: Section<'_>, base: &Path) -> Option<MemberConfig> {
     let identity = match root.section("member") {
         Some(section) => read_identity(section, base),
         None => {
-            root.fail("member", "missing section; add [member] with id, name and data_dir");
+            root.fail(
+                "member",
+                "missing section; add [member] and set `id`, `name` and `data_dir`",
+            );
             None
         }
     };
@@ -241,7 +244,8 @@ fn read(mut root: Section<'_>, base: &Path) -> Option<MemberConfig> {
     if role == Some(Role::Server) && sections.iter().all(Option::is_none) {
         root.fail(
             "dhcp",
-            "missing section; a server needs [dhcp] with listen and server_id, or [dhcp6]",
+            "missing section; a server needs a [dhcp] section (with `listen` and `server_id`) or \
+             a [dhcp6] section",
         );
     }
     let [dhcp, dhcp6] = sections.map(|item| match (item, role) {
@@ -267,7 +271,7 @@ fn read(mut root: Section<'_>, base: &Path) -> Option<MemberConfig> {
     let peer = match root.section("peer") {
         Some(section) => read_peer(section, base, listed),
         None => {
-            root.fail("peer", "missing section; add [peer] with listen");
+            root.fail("peer", "missing section; add [peer] and set `listen`");
             None
         }
     };
@@ -341,12 +345,12 @@ fn read_identity(mut section: Section<'_>, base: &Path) -> Option<Identity> {
     let name = section.take("name").and_then(|item| {
         let name = item.text()?;
         if name.is_empty() || name.len() > 63 {
-            item.fail("must have 1 to 63 characters");
+            item.fail("must be 1 to 63 characters long");
         }
         Some(name.to_owned())
     });
     let data_dir = section
-        .need("data_dir", "for example, data_dir = \"/var/lib/leasehold\"")
+        .need("data_dir", "add a setting such as data_dir = \"/var/lib/leasehold\"")
         .and_then(|item| path(&item, base));
     let role = match section.take("role") {
         Some(item) => item.parse(role),
@@ -369,7 +373,7 @@ pub(crate) fn role(text: &str) -> Result<Role, String> {
 
 fn read_dhcp(mut section: Section<'_>) -> Option<DhcpConfig> {
     let listen = section
-        .need("listen", "for example, listen = [\"192.0.2.1:67\"]")
+        .need("listen", "add a setting such as listen = [\"192.0.2.1:67\"]")
         .map(|item| sockets(&item, dhcp_socket));
     let vrf = section.take("vrf").and_then(|item| item.parse(interface_name));
     let interfaces = interfaces(&mut section);
@@ -377,7 +381,8 @@ fn read_dhcp(mut section: Section<'_>) -> Option<DhcpConfig> {
         let names = item.parse_each(interface_name);
         if let Some(name) = names.iter().find(|name| !interfaces.contains(name)) {
             item.fail(format!(
-                "{name} is not in `interfaces`, so no direct clients are served there"
+                "{name} is not in `interfaces`, so directly attached clients are not served on \
+                 that interface"
             ));
         }
         names
@@ -411,8 +416,8 @@ fn read_dhcp6(item: &ConfigValue<'_>) -> Option<Dhcp6Config> {
         .any(|(key, list)| ["listen", "interfaces"].contains(key) && !list.items().is_empty());
     if !has_source {
         item.fail(
-            "has no address or interface to listen on; set listen = [\"[2001:db8::1]:547\"] for \
-             relay agents, or interfaces = [\"eth1\"] for direct clients",
+            "there is no address or interface to listen on; set listen = [\"[2001:db8::1]:547\"] \
+             for relay agents, or interfaces = [\"eth1\"] for directly attached clients",
         );
     }
     let listen = section.take("listen").map(|item| sockets(&item, dhcp6_socket));
@@ -428,7 +433,7 @@ fn interfaces(section: &mut Section<'_>) -> Vec<String> {
     let names = item.parse_each(interface_name);
     let twice = names.iter().enumerate().find(|(at, name)| names[..*at].contains(name));
     if let Some((_, name)) = twice {
-        item.fail(format!("names {name} twice"));
+        item.fail(format!("{name} is listed twice"));
     }
     names
 }
@@ -444,11 +449,11 @@ fn sockets<S: Copy + Into<SocketAddr>>(
         if socket.ip() == Ipv4Addr::BROADCAST || socket.ip().is_multicast() {
             let any = if socket.is_ipv4() { "0.0.0.0" } else { "[::]" };
             item.fail(format!(
-                "{socket} is not a unicast address; use an address of this server, or {any}"
+                "{socket} is not a unicast address; use one of this server's addresses, or {any}"
             ));
         }
         if let Some(other) = all[..at].iter().find(|it| overlap(**it, *socket)) {
-            item.fail(format!("{other} and {socket} cannot both be bound; remove one"));
+            item.fail(format!("cannot listen on both {other} and {socket}; remove one"));
         }
     }
     read
@@ -466,7 +471,7 @@ fn overlap(one: SocketAddr, other: SocketAddr) -> bool {
 fn interface_name(text: &str) -> Result<String, String> {
     let is_foreign = |c: char| c == '/' || c == ':' || c.is_whitespace();
     match text.is_empty() || text.len() > INTERFACE_NAME_LEN_MAX || text.contains(is_foreign) {
-        true => Err(format!("`{text}` is not an interface name; for example, \"eth1\"")),
+        true => Err(format!("`{text}` is not an interface name; use a name such as \"eth1\"")),
         false => Ok(text.to_owned()),
     }
 }
@@ -485,7 +490,10 @@ fn dhcp_socket(text: &str) -> Result<SocketAddrV4, String> {
 
 fn dhcp6_socket(text: &str) -> Result<SocketAddrV6, String> {
     let socket: SocketAddrV6 = text.parse().map_err(|_| {
-        format!("`{text}` is not an IPv6 address with a port; for example, \"[2001:db8::1]:547\"")
+        format!(
+            "`{text}` is not an IPv6 address with a port; use a value such as \
+             \"[2001:db8::1]:547\""
+        )
     })?;
     match socket.port() {
         546 => Err(format!("`{text}` uses the client port; servers listen on port 547")),
@@ -527,14 +535,17 @@ fn read_peer(
     listed: Option<Option<&PeerAddress>>,
 ) -> Option<PeerConfig> {
     let listen = section
-        .need("listen", "for example, listen = \"198.51.100.1:6747\"")
+        .need("listen", "add a setting such as listen = \"198.51.100.1:6747\"")
         .and_then(|item| item.parse(value::socket));
     let advertise = section.take("advertise").map(|item| item.parse(PeerAddress::parse));
     let tls = section.section("tls").and_then(|tls| read_tls(tls, base, "ca", true));
     old_names::ignore_insecure(&mut section);
     let advertise = match (advertise, listed) {
         (Some(Some(address)), Some(Some(listed))) if address != *listed => {
-            let problem = format!("differs from {listed} in `bootstrap.members`; remove this key");
+            let problem = format!(
+                "this address differs from the one in `bootstrap.members` ({listed}); remove \
+                 this key"
+            );
             section.fail("advertise", problem);
             None
         }
@@ -542,7 +553,10 @@ fn read_peer(
         (None, Some(listed)) => listed.cloned(),
         (None, None) => {
             if listen.is_some_and(|listen| listen.ip().is_unspecified()) {
-                section.fail("advertise", "missing; specify the address that other members use");
+                section.fail(
+                    "advertise",
+                    "missing; specify the address that other members use to reach this member",
+                );
             }
             listen.map(PeerAddress::Ip)
         }
@@ -573,8 +587,8 @@ fn read_admin(
         && has_own_authority
     {
         let problem = format!(
-            "missing; {listen} is not a loopback address, and with `peer.tls` the cluster has no \
-             built-in CA; specify the certificate and key"
+            "missing; specify a certificate and key: {listen} is not a loopback address, so it \
+             requires TLS, and the built-in CA is unavailable when `peer.tls` is set"
         );
         section.fail("tls", problem);
     }
@@ -594,10 +608,10 @@ fn read_tls(
         return None;
     }
     let mut file = |key, what| section.need(key, what).and_then(|item| path(&item, base));
-    let certificate = file("certificate", "specify the PEM file of the certificate chain");
-    let key = file("key", "specify the PEM file of the private key");
+    let certificate = file("certificate", "specify the PEM file containing the certificate chain");
+    let key = file("key", "specify the PEM file containing the private key");
     let authority = match authority_needed {
-        true => Some(file(authority, "specify the PEM file of the CA certificate")?),
+        true => Some(file(authority, "specify the PEM file containing the CA certificate")?),
         false => None,
     };
     section.finish();
@@ -632,7 +646,7 @@ fn read_log(mut section: Section<'_>) -> LogConfig {
 pub(crate) fn path(item: &ConfigValue<'_>, base: &Path) -> Option<PathBuf> {
     let text = item.text()?;
     if text.is_empty() {
-        item.fail("must name a file or directory");
+        item.fail("must be the path to a file or directory");
         return None;
     }
     Some(base.join(text))

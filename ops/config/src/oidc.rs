@@ -63,7 +63,8 @@ pub fn is_protected_url(text: &str) -> bool {
 }
 
 pub(crate) fn read(mut section: Section<'_>, base: &Path) -> Option<OidcConfig> {
-    let issuer = section.need("issuer", "for example, issuer = \"https://id.example.net\"");
+    let issuer =
+        section.need("issuer", "add a setting such as issuer = \"https://id.example.net\"");
     let issuer = issuer.and_then(|item| item.parse(issuer_url));
     let client_id = section.need("client_id", "specify the client ID issued by the provider");
     let client_id = client_id.and_then(|item| item.parse(filled));
@@ -74,7 +75,8 @@ pub(crate) fn read(mut section: Section<'_>, base: &Path) -> Option<OidcConfig> 
     let name_claim = section.take("name_claim").and_then(|item| item.parse(filled));
     let groups_claim = section.take("groups_claim").and_then(|item| item.parse(filled));
     let session = section.take("session").and_then(|item| item.parse(session));
-    let groups = section.need("group", "add [[admin.oidc.group]] with name and role");
+    let groups =
+        section.need("group", "add an [[admin.oidc.group]] section with `name` and `role`");
     let groups = groups.map(|list| read_groups(&list));
     section.finish();
     Some(OidcConfig {
@@ -104,12 +106,13 @@ fn read_groups(list: &ConfigValue<'_>) -> Vec<OidcGroup> {
 }
 
 fn read_group(mut section: Section<'_>) -> Option<OidcGroup> {
-    let name = section.need("name", "specify the name of the group as the provider sends it");
+    let name =
+        section.need("name", "specify the group name exactly as the identity provider sends it");
     let name = name.and_then(|item| item.parse(filled));
     if name.as_ref().is_some_and(|name| name.len() > GROUP_LEN_MAX) {
-        section.fail("name", format!("has more than {GROUP_LEN_MAX} bytes"));
+        section.fail("name", format!("must be at most {GROUP_LEN_MAX} bytes long"));
     }
-    let role = section.need("role", "for example, role = \"operate\"");
+    let role = section.need("role", "add a setting such as role = \"operate\"");
     let role = role.and_then(|item| item.parse(role_of));
     section.finish();
     Some(OidcGroup { name: name?, role: role? })
@@ -133,15 +136,17 @@ fn url(text: &str) -> Result<String, String> {
     match is_protected_url(text) && !text.contains(['?', '#', '@']) {
         true => Ok(text.to_owned()),
         false => Err(format!(
-            "`{text}` must be an https:// URL without user, query or fragment; http:// is allowed \
-             only for loopback"
+            "`{text}` must be an https:// URL without a user name, query or fragment; http:// is \
+             allowed only for loopback addresses"
         )),
     }
 }
 
 fn issuer_url(text: &str) -> Result<String, String> {
     match text.split_once("/.well-known/") {
-        Some((issuer, _)) => Err(format!("write only the part before /.well-known: \"{issuer}\"")),
+        Some((issuer, _)) => {
+            Err(format!("specify only the part of the URL before /.well-known: \"{issuer}\""))
+        }
         None => url(text),
     }
 }
@@ -167,10 +172,19 @@ mod tests {
         check("https://id.example", "http://id.example", "only for loopback");
         check("https://id.example", "http://localhost.example", "only for loopback");
         check("https://id.example", "id.example", "must be an https:// URL");
-        check("id.example", "id.example/.well-known/openid-configuration", "the part before");
+        check(
+            "id.example",
+            "id.example/.well-known/openid-configuration",
+            "the part of the URL \
+            before",
+        );
         check("1h", "30d", "between 1s and 7d");
         check("operate", "root", "`root` is not a role");
-        check("oidc.group]]", "oidc.groups]]", "[[admin.oidc.group]] with name and role");
+        check(
+            "oidc.group]]",
+            "oidc.groups]]",
+            "[[admin.oidc.group]] section with `name` and `role`",
+        );
         let twice = "\"read\"\n[[admin.oidc.group]]\nname = \"noc\"\nrole = \"admin\"";
         check("\"operate\"", twice, "is listed twice");
     }

@@ -9,7 +9,7 @@ pub(crate) fn or_told_options<'a>(
 ) -> Option<ConfigValue<'a>> {
     let told = leasequery.take_unlisted("told_options");
     if let (Some(_), Some(told)) = (&permitted, &told) {
-        told.fail("is the old name of permitted_options; use only the new name");
+        told.fail("this key was renamed to permitted_options; use only the new name");
     }
     permitted.or(told)
 }
@@ -30,8 +30,8 @@ pub(crate) fn partner_down_table(order: ConfigValue<'_>) -> Option<Section<'_>> 
     }
     let after = order.text()?;
     order.fail(format!(
-        "must name the one member that may declare partner-down; for example, {{ member = 1, \
-         after = {after:?} }}"
+        "must specify which member may declare partner-down; for example, {{ member = 1, after = \
+         {after:?} }}"
     ));
     None
 }
@@ -53,7 +53,7 @@ mod tests {
         assert_eq!(read("told_options"), Some(vec![1, 3]));
         assert_eq!(read("permitted_options"), Some(vec![1, 3]));
         let both = problems("[leasequery]\npermitted_options = [1]\ntold_options = [3]\n");
-        assert!(both.contains(":3: leasequery.told_options: is the old name of"), "{both}");
+        assert!(both.contains(":3: leasequery.told_options: this key was renamed to"), "{both}");
     }
 
     #[test]

@@ -22,7 +22,7 @@ impl PeerAddress {
         let parsed = match named {
             Some(named) => named,
             None => PeerAddress::Ip(value::socket(text).map_err(|problem| {
-                format!("{problem}, or a name such as \"dhcp-a.example.net:6747\"")
+                format!("{problem}, or a host name and port such as \"dhcp-a.example.net:6747\"")
             })?),
         };
         let is_usable = match &parsed {
@@ -31,7 +31,9 @@ impl PeerAddress {
         };
         match is_usable {
             true => Ok(parsed),
-            false => Err("is not an address that other members can connect to".to_owned()),
+            false => {
+                Err("other members cannot connect to a wildcard address or to port 0".to_owned())
+            }
         }
     }
 

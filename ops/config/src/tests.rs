@@ -104,7 +104,7 @@ fn option_82_is_trusted_only_on_links_with_direct_clients() {
     let config = member("m.toml", &trusting("eth1")).expect("it is one of `interfaces`");
     assert_eq!(config.dhcp.expect("a server").trust_option_82, ["eth1"]);
     let error = lines(member("m.toml", &trusting("eth2")).expect_err("it is not"));
-    let reason = "eth2 is not in `interfaces`, so no direct clients are served there";
+    let reason = "eth2 is not in `interfaces`, so directly attached clients are not served on that interface";
     assert_eq!(error, [format!("m.toml:11: dhcp.trust_option_82: {reason}")]);
 }
 
@@ -139,8 +139,8 @@ fn a_bad_network_is_refused_with_line_key_and_reason() {
     check(
         "[cluster]\nauto_partner_down = { after = \"59s\" }",
         &[
-            "n.toml:2: cluster.auto_partner_down.member: missing; specify the id of the member that may declare partner-down automatically",
-            "n.toml:2: cluster.auto_partner_down.after: is too short to distinguish a restart of the partner from a failure; use at least \"1m\"",
+            "n.toml:2: cluster.auto_partner_down.member: missing; specify the ID of the member that may declare partner-down automatically",
+            "n.toml:2: cluster.auto_partner_down.after: this delay is too short to distinguish a partner restart from a failure; use at least \"1m\"",
         ],
     );
     check("[cluster]\nmclt = 3600", &["n.toml:2: cluster.mclt: must be a quoted string"]);
@@ -150,15 +150,21 @@ fn a_bad_network_is_refused_with_line_key_and_reason() {
     );
     check(
         "[cluster]\nmclt = \"1 hour\"",
-        &["n.toml:2: cluster.mclt: `1 hour` is not a duration; for example, \"12h\" or \"1h30m\""],
+        &[
+            "n.toml:2: cluster.mclt: `1 hour` is not a duration; use a value such as \"12h\" or \"1h30m\"",
+        ],
     );
     check(
         "[lease]\ndefault = \"2h\"\nmax = \"1h\"",
-        &["n.toml:2: lease.default: default 2h is above max 1h; lower default or raise max"],
+        &[
+            "n.toml:2: lease.default: the default lease time (2h) is above the maximum (1h); lower `default` or raise `max`",
+        ],
     );
     check(
         "[lease]\ndefault = \"1m\"\nmin = \"1h\"",
-        &["n.toml:2: lease.default: default 1m is below min 1h; raise default or lower min"],
+        &[
+            "n.toml:2: lease.default: the default lease time (1m) is below the minimum (1h); raise `default` or lower `min`",
+        ],
     );
     check(
         "[lease]\nrenew = 0.9",
@@ -175,7 +181,7 @@ fn a_bad_network_is_refused_with_line_key_and_reason() {
     check(
         "[lease]\nrebind = \"90m\"",
         &[
-            "n.toml:2: lease.rebind: rebind is a duration, so renew must be one too; for example, \"30m\"",
+            "n.toml:2: lease.rebind: rebind is a duration, so renew must also be a duration, such as \"30m\"",
         ],
     );
     check(
@@ -196,8 +202,9 @@ fn a_bad_network_is_refused_with_line_key_and_reason() {
     );
     check(
         "[options]\nip-address-lease-time = 5",
-        &["n.toml:2: options.ip-address-lease-time: option ip-address-lease-time cannot be \
-         configured; use the `lease` section"],
+        &[
+            "n.toml:2: options.ip-address-lease-time: option ip-address-lease-time cannot be configured; use the `lease` section instead",
+        ],
     );
     check(
         "[options]\nrouters = \"10.0.0.1\"\nx = { code = 3, value = \"0x0a000002\" }",
@@ -209,7 +216,7 @@ fn a_bad_network_is_refused_with_line_key_and_reason() {
     );
     check(
         "[cluster]\nafter_restart = \"stop\"",
-        &["n.toml:2: cluster.after_restart: write \"serve\" or \"wait\""],
+        &["n.toml:2: cluster.after_restart: must be \"serve\" or \"wait\""],
     );
     check(
         "[leasequery]\npermitted = [\"10.0.0.1/8\"]\ndialects = [\"kea\"]\nmax_connections = 0",
@@ -229,12 +236,12 @@ fn what_does_not_fit_together_is_refused_with_both_places() {
     };
     check(
         "[[subnet]]\npools = []",
-        &["n.toml:1: subnet[0].prefix: missing; for example, prefix = \"10.20.0.0/16\""],
+        &["n.toml:1: subnet[0].prefix: missing; add a setting such as prefix = \"10.20.0.0/16\""],
     );
     check(
         "[[subnet]]\nprefix = \"10.1.0.0/16\"\n[[subnet]]\nprefix = \"10.0.0.0/8\"\n",
         &[
-            "n.toml:1: subnet[0]: 10.1.0.0/16 overlaps 10.0.0.0/8 of subnet[1]; subnets must not overlap",
+            "n.toml:1: subnet[0]: 10.1.0.0/16 overlaps 10.0.0.0/8 in subnet[1]; subnets must not overlap",
         ],
     );
     check(
@@ -244,7 +251,7 @@ fn what_does_not_fit_together_is_refused_with_both_places() {
          10.0.0.1-10.0.0.254",
             "n.toml:4: subnet[0].pools[1]: 10.0.0.0 is the network address of 10.0.0.0/24; use \
          10.0.0.1-10.0.0.254",
-            "n.toml:5: subnet[0].pools[2]: 10.0.0.9-10.0.0.20 overlaps 10.0.0.0-10.0.0.127 of subnet[0].pools[1]; merge them",
+            "n.toml:5: subnet[0].pools[2]: 10.0.0.9-10.0.0.20 overlaps 10.0.0.0-10.0.0.127 in subnet[0].pools[1]; merge them",
         ],
     );
     let reservations = "[[subnet]]\nprefix = \"10.0.0.0/24\"\n\
@@ -257,9 +264,8 @@ fn what_does_not_fit_together_is_refused_with_both_places() {
         &[
             "n.toml:6: subnet[0].reservation[1]: 10.0.0.5 is already reserved by \
          subnet[0].reservation[0]; remove one",
-            "n.toml:6: subnet[0].reservation[1]: mac 00:00:00:00:00:01 already has a reservation in \
-         this subnet, subnet[0].reservation[0]; remove one",
-            "n.toml:9: subnet[0].reservation[2]: has 0 client identifiers; specify exactly one of mac, client-id, circuit-id, remote-id, subscriber-id, relay-id, match",
+            "n.toml:6: subnet[0].reservation[1]: mac 00:00:00:00:00:01 already has a reservation in this subnet (subnet[0].reservation[0]); remove one of the two",
+            "n.toml:9: subnet[0].reservation[2]: the reservation has 0 client identifiers; specify exactly one of mac, client-id, circuit-id, remote-id, subscriber-id, relay-id, match",
             "n.toml:11: subnet[0].reservation[3]: 10.0.1.5 is not inside 10.0.0.0/24; use \
          10.0.0.1-10.0.0.254",
         ],
@@ -269,8 +275,8 @@ fn what_does_not_fit_together_is_refused_with_both_places() {
     check(
         relays,
         &[
-            "n.toml:3: subnet[0].relays[1]: 10.0.1.1 is inside 10.0.1.0/24 of subnet[1], which is on another link; remove it, or put both subnets in the same network",
-            "n.toml:6: subnet[1].relays[0]: 10.9.0.1 is also a relay agent of another link (subnet[0].relays[0]); remove one, or put both subnets in the same network",
+            "n.toml:3: subnet[0].relays[1]: 10.0.1.1 is inside 10.0.1.0/24 (subnet[1]), which is on another link; remove this relay address, or put both subnets in the same shared network",
+            "n.toml:6: subnet[1].relays[0]: relay agent 10.9.0.1 is also listed for another link (subnet[0].relays[0]); remove one of the entries, or put both subnets in the same shared network",
         ],
     );
     let one_link = relays.replace("prefix", "network = \"n\"\nprefix");
@@ -286,14 +292,14 @@ fn a_bad_member_is_refused_with_line_key_and_reason() {
     check(
         "",
         &[
-            "m.toml:1: member: missing section; add [member] with id, name and data_dir",
-            "m.toml:1: peer: missing section; add [peer] with listen",
+            "m.toml:1: member: missing section; add [member] and set `id`, `name` and `data_dir`",
+            "m.toml:1: peer: missing section; add [peer] and set `listen`",
         ],
     );
     check(
         "[member]\nid = 1\ndata_dir = \"d\"\n[peer]\nlisten = \"127.0.0.1:1\"",
         &[
-            "m.toml:1: dhcp: missing section; a server needs [dhcp] with listen and server_id, or [dhcp6]",
+            "m.toml:1: dhcp: missing section; a server needs a [dhcp] section (with `listen` and `server_id`) or a [dhcp6] section",
         ],
     );
     let witness = "[member]\nid = 3\ndata_dir = \"d\"\nrole = \"witness\"\n";
@@ -309,7 +315,9 @@ fn a_bad_member_is_refused_with_line_key_and_reason() {
     );
     check(
         &format!("{witness}[peer]\nlisten = \"0.0.0.0:1\""),
-        &["m.toml:5: peer.advertise: missing; specify the address that other members use"],
+        &[
+            "m.toml:5: peer.advertise: missing; specify the address that other members use to reach this member",
+        ],
     );
     let peer = format!("{witness}[peer]\nlisten = \"127.0.0.1:1\"\n");
     check(
@@ -318,13 +326,13 @@ fn a_bad_member_is_refused_with_line_key_and_reason() {
              [admin]\nlisten = \"10.0.0.1:1\""
         ),
         &[
-            "m.toml:11: admin.tls: missing; 10.0.0.1:1 is not a loopback address, and with `peer.tls` the cluster has no built-in CA; specify the certificate and key",
+            "m.toml:11: admin.tls: missing; specify a certificate and key: 10.0.0.1:1 is not a loopback address, so it requires TLS, and the built-in CA is unavailable when `peer.tls` is set",
         ],
     );
     check(
         &format!("{peer}[admin.tls]\nkey = \"k\""),
         &[
-            "m.toml:7: admin.tls.certificate: missing; specify the PEM file of the certificate chain",
+            "m.toml:7: admin.tls.certificate: missing; specify the PEM file containing the certificate chain",
         ],
     );
     check(
@@ -463,8 +471,8 @@ fn addresses_that_cannot_be_bound_together_are_refused() {
         assert!(found.contains(expected) && found.is_empty() == expected.is_empty(), "{found}");
     };
     check("'0.0.0.0:67'", "vrf = 'blue'", "");
-    check("'0.0.0.0:67', '192.0.2.1:67'", "", "cannot both be bound");
-    check("'192.0.2.1:67', '192.0.2.1:67'", "", "cannot both be bound");
+    check("'0.0.0.0:67', '192.0.2.1:67'", "", "cannot listen on both");
+    check("'192.0.2.1:67', '192.0.2.1:67'", "", "cannot listen on both");
     check("'255.255.255.255:67'", "", "not a unicast address");
     check("'192.0.2.1:67'", "[admin]\nlisten = '0.0.0.0:6747'", "in use by `peer.listen`");
     check("'192.0.2.1:67'", "[leasequery]\nlisten_tcp = ['0.0.0.0:6747']", "in use by `leasequery");

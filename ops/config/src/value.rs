@@ -22,7 +22,9 @@ pub fn short_wait_millis(text: &str) -> Result<u16, String> {
         (None, None) => None,
     };
     millis.filter(|millis| *millis <= SHORT_WAIT_MILLIS_MAX).ok_or_else(|| {
-        format!("`{text}` is not a duration of at most \"3s\"; for example, \"300ms\"")
+        format!(
+            "`{text}` is not a valid timeout; use a duration of up to \"3s\", such as \"300ms\""
+        )
     })
 }
 
@@ -59,9 +61,9 @@ pub fn display_lease_time(seconds: u32) -> String {
 /// # Errors
 /// The problem, as a text for the operator.
 pub fn prefix(text: &str) -> Result<Prefix, String> {
-    let net: ipnet::Ipv4Net = text
-        .parse()
-        .map_err(|_| format!("`{text}` is not an IPv4 prefix; for example, \"10.20.0.0/16\""))?;
+    let net: ipnet::Ipv4Net = text.parse().map_err(|_| {
+        format!("`{text}` is not an IPv4 prefix; use a value such as \"10.20.0.0/16\"")
+    })?;
     if net.addr() != net.network() {
         return Err(format!("`{text}` has host bits set; use \"{}\"", net.trunc()));
     }
@@ -92,7 +94,7 @@ pub fn range(text: &str) -> Result<AddressRange, String> {
 /// The problem, as a text for the operator.
 pub fn mac(text: &str) -> Result<HardwareAddress, String> {
     let wrong =
-        || format!("`{text}` is not a hardware address; for example, \"00:16:3e:00:00:07\"");
+        || format!("`{text}` is not a hardware address; use a value such as \"00:16:3e:00:00:07\"");
     if let Some((htype, digits)) = text.split_once('/') {
         let htype = htype.parse().map_err(|_| wrong())?;
         let octets = if digits.is_empty() { Octets::default() } else { hex(digits)? };
@@ -118,7 +120,7 @@ const HARDWARE_LEN_MAX: usize = 16;
 /// # Errors
 /// The problem, as a text for the operator.
 pub fn hex(text: &str) -> Result<Octets, String> {
-    let wrong = || format!("`{text}` is not hexadecimal; for example, \"01:00:16:3e\"");
+    let wrong = || format!("`{text}` is not hexadecimal; use a value such as \"01:00:16:3e\"");
     let digits = text.strip_prefix("0x").unwrap_or(text);
     let separator = digits.chars().find(|c| ":-.".contains(*c));
     let groups: Vec<&str> = digits.split(|c| Some(c) == separator).collect();

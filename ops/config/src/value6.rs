@@ -23,9 +23,9 @@ pub fn address6(text: &str) -> Result<Ipv6Addr, String> {
 /// # Errors
 /// The problem, as a text for the operator.
 pub fn prefix6(text: &str) -> Result<Prefix6, String> {
-    let net: ipnet::Ipv6Net = text
-        .parse()
-        .map_err(|_| format!("`{text}` is not an IPv6 prefix; for example, \"2001:db8:1::/64\""))?;
+    let net: ipnet::Ipv6Net = text.parse().map_err(|_| {
+        format!("`{text}` is not an IPv6 prefix; use a value such as \"2001:db8:1::/64\"")
+    })?;
     Prefix6::try_from((net.addr(), net.prefix_len()))
         .map_err(|_| format!("`{text}` has host bits set; use \"{}\"", net.trunc()))
 }

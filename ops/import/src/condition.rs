@@ -236,11 +236,11 @@ impl Condition {
         let mut text = String::new();
         let (depth, questions) = self.size();
         if depth > EXPRESSION_DEPTH_MAX || questions > EXPRESSION_QUESTIONS_MAX {
-            return Err("The condition is too large for one expression.".to_owned());
+            return Err("The condition is too complex for a single expression.".to_owned());
         }
         self.write(&mut text, false)?;
         match text.len() > EXPRESSION_LEN_MAX {
-            true => Err("The condition is too long for one expression.".to_owned()),
+            true => Err("The condition is too long for a single expression.".to_owned()),
             false => Ok(text),
         }
     }
@@ -351,7 +351,8 @@ impl Part {
         let is_whole = self.start == 0 && self.end.is_none();
         match (self.field.kind, <[u8; 4]>::try_from(value)) {
             (Kind::Number, _) if is_whole => {
-                let too_large = || "The field cannot have this value.".to_owned();
+                let too_large =
+                    || "The value is too large for the field that it is compared with.".to_owned();
                 let value = value.iter().try_fold(0u32, |number, octet| {
                     number.checked_mul(256).map(|number| number + u32::from(*octet))
                 });

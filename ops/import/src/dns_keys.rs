@@ -7,9 +7,9 @@ const ALGORITHMS: [&str; 6] =
 const MD5_SUFFIX: &str = ".sig-alg.reg.int";
 
 /// The advice for a key that cannot be imported.
-pub(crate) const NEW_KEY: &str = "The key is missing or incomplete, or uses an unsupported algorithm. Create a new key with \
-     `tsig-keygen -a hmac-sha256`, configure it on the DNS server, and add it as [[dns.key]] with \
-     the [[dns.zone]]s that it signs.";
+pub(crate) const NEW_KEY: &str = "The TSIG key is missing or incomplete, or uses an unsupported \
+    algorithm. Create a new key with `tsig-keygen -a hmac-sha256`, configure it on the DNS \
+    server, and add it as a [[dns.key]]. Then add a [[dns.zone]] for each zone that uses the key.";
 
 /// Returns the name of an algorithm such as `HMAC-SHA256` in network.toml.
 pub(crate) fn algorithm(name: &str) -> Option<&'static str> {

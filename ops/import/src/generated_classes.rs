@@ -98,8 +98,9 @@ impl GeneratedClasses {
             self.of_hosts.push((rest, name));
         } else {
             host.parameters = Parameters { lease: LeaseTimes::default(), when: Vec::new(), ..all };
-            let advice = "Too many hosts have their own conditions or lease times, so this one was \
-                 imported without them. Set `lease` and `boot.script` in the host file.";
+            let advice = "Too many hosts have their own conditional settings or lease times, so \
+                this host was imported without those settings. Set `lease` and `boot.script` in \
+                the host file.";
             report.missing(&host.place, &format!("host {}", host.name), advice);
         }
     }

@@ -174,7 +174,7 @@ pub(crate) fn settle(hosts: Vec<Host>, network: &Network, report: &mut ImportRep
     for mut host in hosts {
         if host.subnet.is_some_and(|subnet| prefixes.binary_search(&subnet).is_err()) {
             let advice =
-                "The subnet of this host was skipped. Add the host manually, with another subnet.";
+                "This host's subnet was not imported. Add the host manually in another subnet.";
             report.missing(&host.place, &format!("host {}", host.name), advice);
             continue;
         }
@@ -183,8 +183,8 @@ pub(crate) fn settle(hosts: Vec<Host>, network: &Network, report: &mut ImportRep
             && !host.keys.is_empty()
             && host.keys.iter().all(|(kind, _)| *kind == KeyKind::ClientId)
         {
-            let advice = "Client identifiers are ignored where `ignore_client_id` is set. Add the \
-                hardware address of this client to the host file.";
+            let advice = "Client identifiers are ignored where `ignore_client_id` is set. Add \
+                this client's MAC address to the host file.";
             report.changed(&host.place, &format!("host {}", host.name), advice);
         }
         let twin = host.addresses.iter().find_map(|address| by_address.get(address).copied());
@@ -234,7 +234,8 @@ fn check_addresses(
                  subnet."
             }
             Some(prefix) if !seen.insert(prefix) => {
-                "This host has another address in the same subnet. Only one per subnet is allowed."
+                "This host has another address in the same subnet. Only one address per subnet \
+                 is allowed."
             }
             Some(_) => return true,
         };
@@ -271,13 +272,13 @@ fn separate_keys(
             let advice = match seen.get(&(key.clone(), subnet)) {
                 Some((other, at)) => {
                     format!(
-                        "{other} ({at}) is for the same client. Merge the two hosts in the host \
-                         file."
+                        "{other} ({at}) is a reservation for the same client. Merge the two \
+                         hosts in the host file."
                     )
                 }
                 None if key.0 == KeyKind::CircuitId && subnet.is_none() => {
-                    "A circuit-id is not unique across relay agents. Add the host manually, with \
-                     its subnet."
+                    "A circuit ID is not unique across relay agents. Add the host manually and \
+                     specify its subnet."
                         .to_owned()
                 }
                 None => {

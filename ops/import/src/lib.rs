@@ -75,7 +75,7 @@ pub enum ImportError {
         source: io::Error,
     },
     /// A file does not have its format.
-    #[error("{place}: {reason}; import a file that the old server accepts")]
+    #[error("{place}: {reason}; check that the old server accepts this file")]
     Syntax {
         /// The line.
         place: FileLine,
@@ -85,7 +85,7 @@ pub enum ImportError {
     /// A configuration includes too much, or itself.
     #[error(
         "{file}: too many includes, or the files are too large in total; the limits are \
-         {INCLUDES_MAX} files, {INCLUDE_DEPTH_MAX} levels and {} MiB",
+         {INCLUDES_MAX} files, {INCLUDE_DEPTH_MAX} nesting levels and {} MiB",
         CONFIG_LEN_MAX >> 20
     )]
     TooLarge {

@@ -14,9 +14,9 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
 
 /// The comment of `[clients]`.
-const LIKE_BEFORE: &str = "\n# The old server had no limits per line or hardware address, and accepted relayed \
-     messages\n# from any source. Remove those keys to get the defaults, which protect the \
-     pools.\n";
+const LIKE_BEFORE: &str = "\n# The old server had no lease limits per subscriber line or MAC \
+    address, and accepted any relay\n# agent. To restore the defaults, which protect the pools, \
+    remove addresses_per_remote_id,\n# addresses_per_mac and permitted_relays.\n";
 
 /// All parts of network.toml that old configurations may have.
 #[derive(Default)]
@@ -140,8 +140,8 @@ impl Network {
             match subnet.filter(|subnet| subnet.reservations.len() < EXPRESSION_RESERVATIONS_MAX) {
                 Some(subnet) => subnet.reservations.push(reservation),
                 None => {
-                    let advice = "Too many reservations in this subnet use an expression. Add this one by \
-                         hardware address, with `leasehold host add`.";
+                    let advice = "Too many reservations in this subnet use an expression. Add \
+                        this reservation by MAC address instead, using `leasehold host add`.";
                     report.missing(&reservation.place, &reservation.expression, advice);
                 }
             }
@@ -257,9 +257,10 @@ impl Class {
     fn write(&self, writer: &mut SectionWriter<'_>) {
         let mut keys = vec![("name", json!(self.name))];
         match self.condition {
-            Condition::Nobody => {
-                writer.text.push_str("\n# The next class contains only the hosts that list it.")
-            }
+            Condition::Nobody => writer.text.push_str(
+                "\n# This class contains only the hosts that are assigned to it in the host \
+                     file.",
+            ),
             // A condition without a text was left out when the parts were settled.
             _ => keys.push(("match", json!(self.condition.text().unwrap_or_default()))),
         }

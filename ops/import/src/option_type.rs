@@ -115,10 +115,7 @@ impl ValueType {
                 Repeat::All if count > 0 => self.atoms[position % count],
                 Repeat::Last if count > 0 => self.atoms[count - 1],
                 _ => {
-                    return Err(format!(
-                        "there are {} values, but {count} are allowed",
-                        given.len()
-                    ));
+                    return Err(format!("found {} values, but expected {count}", given.len()));
                 }
             };
             atom.encode(value, sources, &mut octets)?;
@@ -150,7 +147,7 @@ impl Atom {
                     Err(_) => sources.addresses(&text),
                 };
                 if addresses.is_empty() {
-                    return Err(format!("cannot resolve `{text}`; enter the address"));
+                    return Err(format!("cannot resolve `{text}`; specify an IP address instead"));
                 }
                 octets.extend(addresses.iter().flat_map(|address| address.octets()));
             }
@@ -169,7 +166,7 @@ impl Atom {
             },
             Atom::Number { octets: len, signed } => match number(&text, len, signed) {
                 Some(number) => octets.extend_from_slice(&number.to_be_bytes()[8 - len..]),
-                None => return wrong(&format!("a number of {len} octets")),
+                None => return wrong(&format!("a {len}-byte integer")),
             },
             Atom::Text => match given {
                 Given::Text(text) => octets.extend_from_slice(text),

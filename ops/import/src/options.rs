@@ -225,13 +225,16 @@ pub(crate) fn encode_sub_options(space: &SubOptions) -> Vec<u8> {
 /// Returns the advice for an option that the server writes itself.
 pub(crate) fn written_by_server(code: u8) -> Option<&'static str> {
     Some(match code {
-        12 => "Host names can be set only for hosts. Use `leasehold host set NAME --hostname …`.",
+        12 => {
+            "The host name option can be set only in a host reservation. Use `leasehold host \
+                 set NAME --hostname …`."
+        }
         51 => "Set the lease time in the `lease` section.",
         54 => "The server identifier is set per server, as `server_id` in member.toml.",
         58 | 59 => "Set T1 and T2 as `renew` and `rebind` in the `lease` section.",
         55 => {
-            "Clients request the options that they want. To send an option to all clients, use \
-             `option = { value = …, send = \"always\" }`."
+            "The parameter request list (option 55) cannot be overridden. To send an option even \
+             if clients do not request it, use `option = { value = …, send = \"always\" }`."
         }
         50 | 52 | 53 | 57 | 61 | 82 | 90 | 91 | 92 | 118 | 221 => {
             "The server sets this option automatically. It cannot be configured."

@@ -54,8 +54,8 @@ impl Network {
                 &class.place,
                 &class.name,
                 format!(
-                    "network.toml has {} classes, and the limit is {CLASSES_MAX}. Merge classes \
-                     with the same settings, or list their clients as hosts.",
+                    "network.toml has {} classes, but the limit is {CLASSES_MAX}. Merge classes \
+                     with the same settings, or replace them with host reservations.",
                     self.classes.len()
                 ),
             );
@@ -81,7 +81,11 @@ impl Network {
         self.shared.retain(|shared| {
             let is_used = used.contains(&shared.name);
             if !is_used {
-                report.unneeded(&shared.place, &shared.name, "This network has no subnet.");
+                report.unneeded(
+                    &shared.place,
+                    &shared.name,
+                    "This shared network contains no subnets.",
+                );
             }
             is_used && shared.parameters != Parameters::default()
         });
@@ -98,7 +102,7 @@ impl Network {
                 match &reason {
                     Some(reason) => {
                         let advice = format!("{reason} Add a [[class]] for these clients.");
-                        report.missing(&when.place, "the settings for some clients", advice);
+                        report.missing(&when.place, "conditional settings", advice);
                     }
                     None => room -= 1,
                 }
@@ -183,7 +187,7 @@ impl Network {
                         &format!("relay {relay}"),
                         format!(
                             "This relay agent also belongs to {other}. Put both subnets in the \
-                             same `network` if they are on one link."
+                             same shared network (`network`) if they are on the same link."
                         ),
                     );
                     return false;
@@ -220,7 +224,10 @@ pub(crate) fn settle_classes<'p>(
     let mut before: BTreeSet<&str> = BTreeSet::new();
     for class in classes.iter_mut() {
         if let Err(reason) = class.condition.text() {
-            let advice = format!("{reason} Set `match` manually. Until then the class is empty.");
+            let advice = format!(
+                "{reason} Write the class's `match` expression manually. Until you do, the class \
+                 is empty."
+            );
             report.missing(&class.place, &class.name, advice);
             class.condition = Condition::Nobody;
         }
@@ -231,7 +238,8 @@ pub(crate) fn settle_classes<'p>(
         let members: Vec<String> = members.map(str::to_owned).collect();
         if members.iter().any(|name| all.contains(name) && !before.contains(&name[..])) {
             let advice = "The expression refers to a class that is defined later. Move that \
-                class before this one, and set `match` manually. Until then the class is empty.";
+                class before this one, and write the `match` expression manually. Until you do, \
+                this class is empty.";
             report.missing(&class.place, &class.name, advice);
             class.condition = Condition::Nobody;
         }
@@ -243,7 +251,7 @@ pub(crate) fn settle_classes<'p>(
     absent.extend(by_pool.chain(by_host).map(|(name, place)| (name.clone(), place.clone())));
     for (name, place) in absent.into_iter().filter(|(name, _)| !all.contains(name)) {
         let advice = "This class was not defined, so the importer created it. It contains only \
-            the hosts that list it.";
+            the hosts that are assigned to it in the host file.";
         report.changed(&place, &format!("class {name}"), advice);
         classes.insert(0, Class::new(name, &place, Condition::Nobody));
     }
@@ -265,8 +273,8 @@ impl Subnet {
                 report.changed(
                     &pool.place,
                     &written,
-                    "Part of this range is the network or broadcast address, is outside the \
-                     subnet, or is in another pool. That part was skipped.",
+                    "Some addresses in this range were skipped because they are outside the \
+                     subnet, belong to another pool, or are the network or broadcast address.",
                 );
             }
             if pool.first <= pool.last {

@@ -10,141 +10,146 @@ use utoipa::ToSchema;
 /// A table of network.toml.
 pub type Keys = Map<String, Value>;
 
-/// A `[[subnet]]` or `[[subnet6]]` of network.toml. IPv6 has no `allocation` or `boot`.
+/// A `[[subnet]]` or `[[subnet6]]` section in network.toml. IPv6 subnets do not support
+/// `allocation` or `boot`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SubnetEntry {
-    /// Its addresses.
+    /// The subnet prefix, in CIDR notation.
     #[schema(example = "10.30.0.0/24")]
     pub prefix: String,
-    /// Its VPN; absent for that of its network, or the global one.
+    /// The subnet's VPN (VRF). Defaults to the shared network's VPN, if any, and otherwise to the
+    /// global address space.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub vpn: Option<String>,
-    /// Its display name.
+    /// The subnet's display name.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
     /// A free-form note.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
-    /// The number of its VLAN.
+    /// The subnet's VLAN ID.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1, maximum = 4094)]
     pub vlan: Option<u16>,
-    /// The groups that it belongs to, for synchronizations and limited tokens.
+    /// Labels that group subnets, so that a bulk sync or an API token can be limited to one group.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub labels: Vec<String>,
-    /// Its shared network.
+    /// The name of the shared network that the subnet belongs to.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub network: Option<String>,
-    /// Address ranges for all clients, such as `10.30.0.50-10.30.0.250`.
+    /// Address pools that are open to all clients, such as `10.30.0.50-10.30.0.250`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pools: Vec<String>,
-    /// Ranges that are excluded from its pools.
+    /// Address ranges that are excluded from the subnet's pools.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub exclude: Vec<String>,
-    /// Relay agents outside the prefix that select it.
+    /// Relay agent addresses outside the subnet prefix that are mapped to this subnet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub relays: Vec<String>,
-    /// IPv6 only: Interface-Ids of relay agents that select it.
+    /// IPv6 only: relay agent Interface-Id values that are mapped to this subnet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub interface_ids: Vec<String>,
-    /// IPv6 only: the names of its prefix pools, the preferred one first.
+    /// IPv6 only: the names of the subnet's prefix pools, in order of preference.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub prefix_pools: Vec<String>,
-    /// Which free address a new client gets.
+    /// The strategy for choosing a free address for a new client.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub allocation: Option<String>,
-    /// Options by name, such as `{"routers": ["10.30.0.1"]}`.
+    /// DHCP options, keyed by name, such as `{"routers": ["10.30.0.1"]}`.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     #[schema(value_type = Object)]
     pub options: Keys,
-    /// The keys of `[lease]`, such as `{"default": "12h"}`.
+    /// Lease times, as in the `[lease]` section of network.toml, such as `{"default": "12h"}`.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     #[schema(value_type = Object)]
     pub lease: Keys,
-    /// The keys of `[clients]`.
+    /// Client handling settings, as in the `[clients]` section of network.toml.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     #[schema(value_type = Object)]
     pub clients: Keys,
-    /// The keys of `[boot]`.
+    /// Network boot settings, as in the `[boot]` section of network.toml.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     #[schema(value_type = Object)]
     pub boot: Keys,
     /// Pools that have their own settings.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pool: Vec<PoolEntry>,
-    /// Its `[[subnet.when]]`.
+    /// The subnet's conditional settings (`[[subnet.when]]` in network.toml).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(value_type = Vec<Object>)]
     pub when: Vec<Keys>,
-    /// Its `[[subnet.reservation]]`.
+    /// Reservations defined in the subnet (`[[subnet.reservation]]` in network.toml).
     #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "reservations")]
     #[schema(value_type = Vec<Object>)]
     pub reservation: Vec<Keys>,
-    /// The version that was read. If a change includes it, only that version is replaced.
+    /// The object's version. If an update includes this field, the update succeeds only if the
+    /// stored version still matches.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
 }
 
-/// A `[[subnet.pool]]`, or a range in `pools` if it has no other key.
+/// An address pool. It is stored as a `[[subnet.pool]]` section, or as an entry in the subnet's
+/// `pools` list if only `range` is set.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PoolEntry {
-    /// Its addresses.
+    /// The pool's address range.
     #[schema(example = "10.30.0.50-10.30.0.250")]
     pub range: String,
     /// Ranges that are excluded from the pool.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub exclude: Vec<String>,
-    /// Only clients of one of these classes get its addresses.
+    /// Restricts the pool to clients in at least one of these classes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub classes: Vec<String>,
-    /// Which free address a new client gets.
+    /// The strategy for choosing a free address for a new client.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub allocation: Option<String>,
-    /// Options by name.
+    /// DHCP options, keyed by name.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     #[schema(value_type = Object)]
     pub options: Keys,
-    /// `default`, `min` and `max` of `[lease]`.
+    /// Lease times: `default`, `min` and `max`, as in the `[lease]` section of network.toml.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     #[schema(value_type = Object)]
     pub lease: Keys,
-    /// The keys of `[boot]`.
+    /// Network boot settings, as in the `[boot]` section of network.toml.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     #[schema(value_type = Object)]
     pub boot: Keys,
-    /// Its `[[subnet.pool.when]]`.
+    /// The pool's conditional settings (`[[subnet.pool.when]]` in network.toml).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(value_type = Vec<Object>)]
     pub when: Vec<Keys>,
 }
 
-/// A `[[class]]` of network.toml.
+/// A client class (`[[class]]` in network.toml).
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ClassEntry {
-    /// The name that pools, hosts and other classes use.
+    /// The name by which pools, host reservations and other classes refer to this class.
     #[schema(example = "phones")]
     pub name: String,
-    /// The expression that selects its clients; absent if it contains only hosts.
+    /// The expression that determines class membership. If omitted, the class contains only the
+    /// hosts that are explicitly assigned to it.
     #[serde(rename = "match", skip_serializing_if = "Option::is_none")]
     pub expression: Option<String>,
-    /// The clients that can be in it: `ipv4`, `ipv6` or `all`. Absent for `ipv4`.
+    /// The address family that the class applies to: `ipv4` (the default), `ipv6` or `all`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub family: Option<String>,
-    /// DHCPv6 options by name.
+    /// DHCPv6 options, keyed by name.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     #[schema(value_type = Object)]
     pub options6: Keys,
-    /// `preferred` and `valid` of `[lease6]`.
+    /// DHCPv6 lifetimes: `preferred` and `valid`, as in the `[lease6]` section of network.toml.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     #[schema(value_type = Object)]
     pub lease6: Keys,
-    /// Its clients are ignored.
+    /// If true, requests from clients in this class are ignored.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ignore: Option<bool>,
-    /// Maximum number of addresses for all its clients together.
+    /// Maximum total number of IPv4 addresses leased to clients in this class.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub addresses: Option<u32>,
     /// Maximum number of addresses per Agent Remote ID.
@@ -153,31 +158,32 @@ pub struct ClassEntry {
     /// Maximum number of addresses per Agent Circuit ID.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub addresses_per_circuit_id: Option<u16>,
-    /// Maximum number of IPv6 addresses for all its clients together.
+    /// Maximum total number of IPv6 addresses leased to clients in this class.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub addresses6: Option<u32>,
-    /// Maximum number of delegated prefixes for all its clients together.
+    /// Maximum total number of prefixes delegated to clients in this class.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub prefixes: Option<u32>,
-    /// Maximum number of IPv6 addresses per line.
+    /// Maximum number of IPv6 addresses per subscriber line.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub addresses_per_line: Option<u16>,
-    /// Maximum number of delegated prefixes per line.
+    /// Maximum number of delegated prefixes per subscriber line.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub prefixes_per_line: Option<u16>,
-    /// Options by name.
+    /// DHCP options, keyed by name.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     #[schema(value_type = Object)]
     pub options: Keys,
-    /// `default`, `min` and `max` of `[lease]`.
+    /// Lease times: `default`, `min` and `max`, as in the `[lease]` section of network.toml.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     #[schema(value_type = Object)]
     pub lease: Keys,
-    /// The keys of `[boot]`.
+    /// Network boot settings, as in the `[boot]` section of network.toml.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     #[schema(value_type = Object)]
     pub boot: Keys,
-    /// The version that was read. If a change includes it, only that version is replaced.
+    /// The object's version. If an update includes this field, the update succeeds only if the
+    /// stored version still matches.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
 }

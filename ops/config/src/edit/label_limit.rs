@@ -25,11 +25,11 @@ pub(super) fn check(
     let outside = |entry: &SubnetEntry| {
         let key = objects.key(entry);
         if !is_own(entry) {
-            return Some(format!("subnet {key} does not have that label"));
+            return Some(format!("subnet {key} does not have the required label"));
         }
         if let Some(other) = entry.network.as_ref().and_then(|name| foreign_links.get(name)) {
             return Some(format!(
-                "{key} is on the same link as {}, which does not have that label",
+                "{key} is on the same link as {}, which does not have the required label",
                 other.prefix
             ));
         }
@@ -47,8 +47,8 @@ pub(super) fn check(
         let label = new.labels.iter().filter(is_new).find(|it| foreign_labels.contains(it));
         let name = new.name.as_ref().filter(|_| known.is_none_or(|known| known.name != new.name));
         let name = name.filter(|name| foreign_names.contains(name));
-        let label = label.map(|label| format!("other subnets have the label `{label}`"));
-        label.or(name.map(|name| format!("another subnet has the name {name}")))
+        let label = label.map(|label| format!("the label `{label}` is in use on other subnets"));
+        label.or(name.map(|name| format!("another subnet is already named {name}")))
     };
     let mut reasons = changed.filter_map(|(known, new)| {
         let reason = known.and_then(outside).or_else(|| outside(new));
@@ -76,7 +76,7 @@ fn reach_in_dns(known: Option<&SubnetEntry>, new: &SubnetEntry) -> Option<String
     }) {
         "`client_domain`"
     } else if !names(new).is_subset(&known.map(names).unwrap_or_default()) {
-        "the `hostname` of a subnet reservation (use a host instead)"
+        "`hostname` in a subnet's `reservation` list (use a host reservation instead)"
     } else {
         return None;
     };
@@ -96,7 +96,10 @@ fn reach_in_ipv6(
     let known = known.filter(|known| objects.key(known).vpn == vpn).unwrap_or(&none);
     let has_more = |new: &[String], known: &[String]| new.iter().any(|it| !known.contains(it));
     if has_more(&new.relays, &known.relays) || has_more(&new.interface_ids, &known.interface_ids) {
-        return Some("`relays` and `interface_ids` can select clients of other subnets".to_owned());
+        return Some(
+            "`relays` and `interface_ids` can match clients that belong to other subnets"
+                .to_owned(),
+        );
     }
     let pools = objects
         .prefix_pools
@@ -109,7 +112,7 @@ fn reach_in_ipv6(
             || new.prefix != known.prefix && pool.whole().is_some_and(|it| it.overlaps(&prefix))
     };
     if let Some(pool) = foreign.into_iter().find(is_reached) {
-        return Some(format!("prefix pool {} does not have that label", pool.name));
+        return Some(format!("prefix pool {} does not have the required label", pool.name));
     }
     let reserved = |entry: &SubnetEntry| -> BTreeSet<_> {
         let texts = entry.reservation.iter().filter_map(|it| it.get("prefix")?.as_str());
@@ -118,5 +121,5 @@ fn reach_in_ipv6(
     let own: Vec<_> = own.into_iter().filter_map(PrefixPoolEntry::whole).collect();
     let mut added = (&reserved(new) - &reserved(known)).into_iter();
     let outside = added.find(|prefix| !own.iter().any(|pool| pool.covers(prefix)))?;
-    Some(format!("{outside} is not in a prefix pool with that label"))
+    Some(format!("{outside} is not in a prefix pool that has the required label"))
 }

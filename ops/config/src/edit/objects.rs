@@ -54,7 +54,7 @@ impl SubnetName {
 impl fmt::Display for SubnetName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.vpn {
-            Some(vpn) => write!(f, "{} of VPN {vpn}", self.text),
+            Some(vpn) => write!(f, "{} in VPN {vpn}", self.text),
             None => f.write_str(&self.text),
         }
     }
@@ -146,5 +146,5 @@ fn entries<T: DeserializeOwned>(text: &NetworkText<'_>, key: &str) -> Result<Vec
 
 /// The cause is left out, because it may quote a secret.
 pub(super) fn unreadable(_: impl std::error::Error) -> EditError {
-    EditError::Wrong("the text of this revision is damaged; apply network.toml again".to_owned())
+    EditError::Wrong("the stored configuration is corrupt; apply network.toml again".to_owned())
 }

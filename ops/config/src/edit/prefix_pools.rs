@@ -8,47 +8,50 @@ use replication_ledger::Prefix6;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// A `[[prefix_pool]]` of network.toml.
+/// A prefix delegation pool (`[[prefix_pool]]` in network.toml).
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PrefixPoolEntry {
-    /// The name that subnets list in `prefix_pools`.
+    /// The pool's name, which subnets refer to in `prefix_pools`.
     #[schema(example = "homes")]
     pub name: String,
-    /// The whole pool.
+    /// The aggregate prefix from which client prefixes are delegated.
     #[schema(example = "2001:db8:100::/40")]
     pub prefix: String,
-    /// The length of the prefix that each client gets.
+    /// The length of each delegated prefix.
     #[schema(example = 56, minimum = 16, maximum = 64)]
     pub length: u8,
-    /// Its VPN; absent for the global one.
+    /// The pool's VPN (VRF). Omitted for the global address space.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub vpn: Option<String>,
-    /// Parts of it that are delegated only by reservation.
+    /// Ranges within the pool that can be delegated only through a reservation.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub exclude: Vec<String>,
-    /// The number of the /64 in each delegated prefix that is for the client's link (RFC 6603).
+    /// The index of the /64 within each delegated prefix that is excluded for use on the client's
+    /// upstream link (RFC 6603).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub link_subnet: Option<u64>,
-    /// Only clients of one of these classes get its prefixes.
+    /// Restricts the pool to clients in at least one of these classes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub classes: Vec<String>,
-    /// Tokens that are limited to one of these labels may use it for their subnets and hosts.
+    /// The pool's labels. An API token restricted to one of these labels may use the pool in
+    /// subnets and host reservations.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub labels: Vec<String>,
-    /// DHCPv6 options by name.
+    /// DHCPv6 options, keyed by name.
     #[serde(default, skip_serializing_if = "Keys::is_empty")]
     #[schema(value_type = Object)]
     pub options: Keys,
-    /// `preferred` and `valid` of `[lease6]`.
+    /// Prefix lifetimes: `preferred` and `valid`, as in the `[lease6]` section of network.toml.
     #[serde(default, skip_serializing_if = "Keys::is_empty")]
     #[schema(value_type = Object)]
     pub lease: Keys,
-    /// Its `[[prefix_pool.when]]`.
+    /// The pool's conditional settings (`[[prefix_pool.when]]` in network.toml).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(value_type = Vec<Object>)]
     pub when: Vec<Keys>,
-    /// The version that was read. If a change includes it, only that version is replaced.
+    /// The object's version. If an update includes this field, the update succeeds only if the
+    /// stored version still matches.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
 }

@@ -210,7 +210,10 @@ fn what_others_depend_on_is_named() {
     let twin = Edit::AddSubnet(entry(json!({"prefix": "10.3.0.0/24", "name": "Lab"})));
     assert!(refusal(TEXT, &twin, None).starts_with("subnet 10.2.0.0/24 is already named Lab"));
     let used = Edit::RemoveClass("phones".into(), None);
-    assert!(refusal(TEXT, &used, None).starts_with("a pool of 10.2.0.0/24 is restricted to class"));
+    assert!(
+        refusal(TEXT, &used, None)
+            .starts_with("a pool in subnet 10.2.0.0/24 is restricted to class")
+    );
 }
 
 #[test]
@@ -257,11 +260,11 @@ fn a_limited_caller_cannot_reach_other_subnets() {
     check(own(|it| drop(it.clients.insert("name_suffix".into(), "a.org".into()))), "DNS");
     check(own(|it| it.reservation.push(entry(json!({"hostname": "wpad"})))), "DNS");
     check(own(|it| it.clients = entry(json!({"dns": {"client_domain": true}}))), "DNS");
-    check(own(|it| it.labels.push("south".into())), "other subnets have the label `south`");
+    check(own(|it| it.labels.push("south".into())), "the label `south` is in use on other subnets");
     let namesake = json!({"prefix": "10.3.0.0/24", "name": "Lab"});
     check(
         Edit::SyncSubnets("north".into(), vec![entry(namesake)]),
-        "another subnet has the name Lab",
+        "another subnet is already named Lab",
     );
     let in_vpn = json!({"prefix": "10.2.0.0/24", "vpn": "red", "labels": ["north"]});
     check(Edit::AddSubnet(entry(in_vpn)), "VPN red does not exist");
@@ -275,7 +278,7 @@ fn problems_name_subnets_and_not_their_positions() {
     let edited = wide.apply(TEXT, Family::Ipv4, None).expect("it fits");
     let problems = network("", &edited.text).expect_err("it overlaps").problems;
     let texts: Vec<String> = problems.iter().map(|problem| edited.explain(problem)).collect();
-    assert!(texts[0].contains("overlaps 10.2.0.0/24 of subnet 10.2.0.0/24;"), "{texts:?}");
+    assert!(texts[0].contains("overlaps 10.2.0.0/24 in subnet 10.2.0.0/24;"), "{texts:?}");
     assert!(texts[1].starts_with("subnet 10.2.0.0/25, pools[0]: "), "{texts:?}");
 }
 

@@ -128,7 +128,8 @@ impl<'t> Lexer<'t> {
                     at += 4;
                 }
                 [b'\\', ..] => {
-                    let reason = "expected \\\\, \\\", \\' or \\x with two digits".to_owned();
+                    let reason =
+                        "expected \\\\, \\\", \\' or \\x followed by two hex digits".to_owned();
                     return Err(Fault { at, reason });
                 }
                 [octet, ..] => {

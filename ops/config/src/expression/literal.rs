@@ -52,7 +52,7 @@ pub(super) fn read(lexer: &mut Lexer<'_>, kind: Kind) -> Result<Literal, Fault> 
 
 /// Parses octets.
 pub(super) fn octets(lexer: &mut Lexer<'_>, kind: Kind) -> Result<Vec<u8>, Fault> {
-    let fault = lexer.fault("expected octets: text in quotes, 0x0102ff or 01:02:ff");
+    let fault = lexer.fault("expected a byte string, such as 0x0102ff, 01:02:ff or text in quotes");
     // Parts of any field are octets, even if the whole value is a number.
     let kind = if kind == Kind::Text { kind } else { Kind::Octets };
     match read(lexer, kind) {
@@ -111,16 +111,17 @@ fn wanted(kind: Kind) -> &'static str {
     match kind {
         Kind::Number => "expected a number",
         Kind::MessageType => {
-            "expected discover, request, decline, release, inform or the number of a type"
+            "expected discover, request, decline, release, inform or a numeric message type"
         }
         Kind::Address6 => "expected an IPv6 address, a range of addresses or a prefix",
         Kind::Address | Kind::EitherAddress => {
             "expected an address, a range of addresses or a prefix"
         }
-        Kind::Octets => "expected octets: 00:16:3e, 0x00163e or text in quotes",
+        Kind::Octets => "expected a byte string, such as 00:16:3e, 0x00163e or text in quotes",
         Kind::Text => "expected text in quotes",
         Kind::Any => {
-            "expected text in quotes, a number, 0x0102ff, 01:02:ff, an address or a prefix"
+            "expected text in quotes, a number, hex bytes (0x0102ff or 01:02:ff), an address or \
+             a prefix"
         }
     }
 }

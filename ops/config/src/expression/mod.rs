@@ -49,8 +49,10 @@ pub(super) struct Names<'n> {
 /// The first syntax error.
 pub(super) fn parse(text: &str, names: Names<'_>) -> Result<Condition, Fault> {
     if text.len() > EXPRESSION_LEN_MAX {
-        let reason =
-            format!("the expression has {} octets; the limit is {EXPRESSION_LEN_MAX}", text.len());
+        let reason = format!(
+            "the expression is {} bytes long; the limit is {EXPRESSION_LEN_MAX}",
+            text.len()
+        );
         return Err(Fault { at: 0, reason });
     }
     let mut parser = Parser { lexer: Lexer::new(text)?, names, depth: 0, questions: 0 };
@@ -112,7 +114,9 @@ impl Parser<'_, '_> {
 
     fn one(&mut self) -> Result<Tree, Fault> {
         if self.depth >= EXPRESSION_DEPTH_MAX {
-            let reason = format!("nested too deeply; the limit is {EXPRESSION_DEPTH_MAX} levels");
+            let reason = format!(
+                "the expression is nested too deeply; the limit is {EXPRESSION_DEPTH_MAX} levels"
+            );
             return Err(self.lexer.fault(&reason));
         }
         self.depth += 1;
@@ -161,7 +165,7 @@ impl Parser<'_, '_> {
     fn field(&mut self) -> Result<Field, Fault> {
         let Token::Word(word) = self.lexer.token() else {
             return Err(self.lexer.fault(
-                "expected a field such as chaddr, option.NAME or relay.NAME, `not`, `exists`, \
+                "expected a field (such as chaddr, option.NAME or relay.NAME), `not`, `exists`, \
                  `known`, `member` or `(`",
             ));
         };
@@ -180,13 +184,12 @@ impl Parser<'_, '_> {
         }
         let place = |parser: &mut Self| -> Result<Option<u16>, Fault> {
             let Token::Word(word) = parser.lexer.token() else { return Ok(None) };
-            let place =
-                word.parse().map_err(|_| parser.lexer.fault("expected a number of octets"))?;
+            let place = word.parse().map_err(|_| parser.lexer.fault("expected a byte offset"))?;
             parser.lexer.step()?;
             Ok(Some(place))
         };
         part.start = place(self)?.unwrap_or(part.start);
-        self.lexer.need_sign("..", "expected `..` between two numbers of octets")?;
+        self.lexer.need_sign("..", "expected `..` between the start and end offsets")?;
         part.end = place(self)?.unwrap_or(part.end);
         self.lexer.need_sign("]", "expected `]`")?;
         Ok(part)

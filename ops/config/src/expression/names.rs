@@ -151,7 +151,7 @@ fn option(
     if !by_enterprise.contains(&OptionCode(option)) {
         let found = defined(Space::Vendor, inner).filter(|_| is_vendor(option));
         let found = found.or_else(|| code(inner)).filter(|_| innermost.is_none());
-        let wanted = || "expected the number of a sub-option after the option".to_owned();
+        let wanted = || "expected a sub-option code after the option".to_owned();
         return found.map(|sub| Field::SubOption(option, sub)).ok_or_else(wanted);
     }
     let Ok(enterprise) = inner.parse() else {
@@ -159,7 +159,7 @@ fn option(
     };
     let Some(innermost) = innermost else { return Ok(Field::Enterprise(option, enterprise)) };
     let found = defined(Space::Enterprise(enterprise), innermost).or_else(|| code(innermost));
-    let wanted = || "expected the number of a sub-option after the enterprise number".to_owned();
+    let wanted = || "expected a sub-option code after the enterprise number".to_owned();
     found.map(|sub| Field::EnterpriseSubOption(option, enterprise, sub)).ok_or_else(wanted)
 }
 

@@ -163,7 +163,7 @@ fn what_is_wrong_is_said_with_its_place() {
     check(
         "",
         0,
-        "expected a field such as chaddr, option.NAME or relay.NAME, `not`, `exists`, `known`, `member` or `(`; unexpected end of the expression",
+        "expected a field (such as chaddr, option.NAME or relay.NAME), `not`, `exists`, `known`, `member` or `(`; unexpected end of the expression",
     );
     check(
         "htype",
@@ -177,7 +177,11 @@ fn what_is_wrong_is_said_with_its_place() {
     );
     check("htype = 'x'", 8, "expected a number; unexpected `'x'`");
     check("htype = 256000000000", 8, "expected a number; unexpected `256000000000`");
-    check("chaddr = 7", 9, "expected octets: 00:16:3e, 0x00163e or text in quotes; unexpected `7`");
+    check(
+        "chaddr = 7",
+        9,
+        "expected a byte string, such as 00:16:3e, 0x00163e or text in quotes; unexpected `7`",
+    );
     check(
         "chaddr < 7",
         9,
@@ -188,7 +192,7 @@ fn what_is_wrong_is_said_with_its_place() {
     check(
         "message-type = offer",
         15,
-        "expected discover, request, decline, release, inform or the number of a type; unexpected `offer`",
+        "expected discover, request, decline, release, inform or a numeric message type; unexpected `offer`",
     );
     check(
         "option.nothing = 1",
@@ -203,7 +207,7 @@ fn what_is_wrong_is_said_with_its_place() {
     check(
         "option.43.x = 1",
         0,
-        "expected the number of a sub-option after the option; unexpected `option.43.x`",
+        "expected a sub-option code after the option; unexpected `option.43.x`",
     );
     check(
         "option.125.x = 1",
@@ -227,16 +231,16 @@ fn what_is_wrong_is_said_with_its_place() {
         "expected the name of a class that is defined earlier; unexpected `'third'`",
     );
     check("member first", 7, "expected the name of a class in quotes; unexpected `first`");
-    check("chaddr[1-2] = 01", 7, "expected a number of octets; unexpected `1-2`");
-    check("chaddr[1] = 01", 8, "expected `..` between two numbers of octets; unexpected `]`");
+    check("chaddr[1-2] = 01", 7, "expected a byte offset; unexpected `1-2`");
+    check("chaddr[1] = 01", 8, "expected `..` between the start and end offsets; unexpected `]`");
     check("chaddr in [01:02 03]", 17, "expected `,` or `]`; unexpected `03`");
     check("file = 'x", 7, "unterminated string: missing '");
-    check("file = 'x\\n'", 9, "expected \\\\, \\\", \\' or \\x with two digits");
+    check("file = 'x\\n'", 9, "expected \\\\, \\\", \\' or \\x followed by two hex digits");
     check("htype = 1 & hlen = 6", 10, "unexpected character `&`");
     check(
         "option.60 starts-with 7",
         22,
-        "expected octets: text in quotes, 0x0102ff or 01:02:ff; unexpected `7`",
+        "expected a byte string, such as 0x0102ff, 01:02:ff or text in quotes; unexpected `7`",
     );
 }
 
@@ -253,7 +257,7 @@ fn depth_length_and_number_of_questions_are_bounded() {
     let row = |questions: usize| vec!["htype = 1"; questions].join(" or ");
     assert!(read(&row(EXPRESSION_QUESTIONS_MAX)).is_ok());
     fails(&row(EXPRESSION_QUESTIONS_MAX + 1), "too many comparisons");
-    fails(&" ".repeat(EXPRESSION_LEN_MAX + 1), "octets; the limit");
+    fails(&" ".repeat(EXPRESSION_LEN_MAX + 1), "bytes long; the limit");
 }
 
 const PIECES: &[&str] = &[

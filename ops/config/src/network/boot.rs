@@ -32,7 +32,10 @@ impl BootKeys {
             let item = section.take(key)?;
             let text = item.text()?;
             if text.len() >= field_len || text.contains('\0') {
-                item.fail(format!("must have at most {} octets and no NUL", field_len - 1));
+                item.fail(format!(
+                    "must be at most {} bytes long and must not contain NUL characters",
+                    field_len - 1
+                ));
                 return None;
             }
             Some(text.to_owned())
@@ -45,7 +48,9 @@ impl BootKeys {
         let given: u8 = given.map(|((_, field), _)| field).sum();
         let field = |name: &str| match FIELDS.iter().find(|(known, _)| *known == name) {
             Some((_, field)) if given & field == 0 => Ok(*field),
-            Some(_) => Err(format!("`{name}` also has a value; remove one of them")),
+            Some(_) => {
+                Err(format!("`{name}` is both set and listed in `without`; remove one of the two"))
+            }
             None => Err(format!(
                 "`{name}` is not a valid field; use {}",
                 FIELDS.map(|(name, _)| name).join(", ")

@@ -39,8 +39,8 @@ pub(super) fn read(root: &mut Section<'_>, cluster: &Layer<'_>) -> Vec<Class> {
             break;
         } else if questions > CLASS_QUESTIONS_MAX {
             item.fail(format!(
-                "all classes together have more than {CLASS_QUESTIONS_MAX} comparisons; a list \
-                 counts as one comparison"
+                "the class expressions contain more than {CLASS_QUESTIONS_MAX} comparisons in \
+                 total; a list counts as one comparison"
             ));
             break;
         } else {
@@ -118,7 +118,7 @@ fn take_family(section: &mut Section<'_>) -> ClassFamily {
             }
             _ => continue,
         };
-        item.fail(format!("affects {advice}"));
+        item.fail(format!("this key {advice}"));
     }
     family
 }

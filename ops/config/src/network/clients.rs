@@ -177,7 +177,7 @@ fn addresses_up_to(section: &mut Section<'_>, key: &'static str, max: u64) -> Op
 
 /// Checks a domain name such as "example.net". An empty one means that there is none.
 fn domain_name(text: &str) -> Result<String, String> {
-    let wrong = || format!("`{text}` is not a DNS name; for example, \"example.net\"");
+    let wrong = || format!("`{text}` is not a DNS name; use a name such as \"example.net\"");
     // Escapes belong to the text form, and the suffix is used label by label.
     if text.contains('\\') || !text.is_ascii() {
         return Err(wrong());
@@ -190,7 +190,9 @@ fn domain_name(text: &str) -> Result<String, String> {
 
 fn option_code(text: &str) -> Result<u8, String> {
     let code = OptionCode::by_name(text).map(|code| code.0).or_else(|| text.parse().ok());
-    code.ok_or_else(|| format!("`{text}` is not an option; for example, \"routers\" or \"224\""))
+    code.ok_or_else(|| {
+        format!("`{text}` is not an option; use a value such as \"routers\" or \"224\"")
+    })
 }
 
 fn bootp(text: &str) -> Result<BootpService, String> {

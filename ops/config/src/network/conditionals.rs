@@ -48,15 +48,18 @@ pub(super) fn read_list<T>(
     for item in list.map(|item| item.items()).unwrap_or_default() {
         if all.len() + outer.len() >= CONDITIONALS_MAX {
             item.fail(format!(
-                "exceeds the limit of {} per scope, including enclosing scopes; merge entries \
-                 that set the same values",
+                "too many `when` entries; the limit is {} per scope, including inherited \
+                 entries; merge entries that set the same values",
                 CONDITIONALS_MAX
             ));
             break;
         }
         let Some(mut when) = item.section() else { continue };
         let condition = when
-            .need("match", "specify the expression that selects the clients for these settings")
+            .need(
+                "match",
+                "specify the expression that determines which clients receive these settings",
+            )
             .and_then(|item| classes::condition(&item, names));
         all.push(read_one(condition.unwrap_or_default(), &mut when));
         when.finish();
@@ -138,8 +141,8 @@ mod tests {
             assert!(error.contains(expected), "{error}");
         };
         check("[[when]]\nboot.file = 'a'", "specify the expression");
-        check(&"[[when]]\nmatch = 'known'\n".repeat(65), "when[64]: exceeds the limit of");
+        check(&"[[when]]\nmatch = 'known'\n".repeat(65), "when[64]: too many `when` entries");
         check("[boot]\nwithout = ['name']", "`name` is not a valid field");
-        check("[boot]\nfile = 'a'\nwithout = ['file']", "also has a value");
+        check("[boot]\nfile = 'a'\nwithout = ['file']", "both set and listed");
     }
 }

@@ -86,7 +86,10 @@ impl Definitions {
         let is_of_one_vendor = matches!(new.space, Space::Enterprise(_));
         let same_code = self.by_code(new.space, new.code).filter(|_| is_of_one_vendor);
         if let Some(known) = self.by_name(new.space, &new.name).or(same_code) {
-            item.fail(format!("{} {} is already defined; remove one", known.name, known.code));
+            item.fail(format!(
+                "option {} (code {}) is already defined; remove one of the definitions",
+                known.name, known.code
+            ));
             return false;
         }
         if new.space == Space::Options {
@@ -112,14 +115,16 @@ fn read(item: &ConfigValue<'_>) -> Option<Definition> {
     let name = take_name(&mut section);
     let code = section.need("code", "specify the option code, 1 to 254");
     let format = section
-        .need("format", "for example, \"text\" or \"addresses\"")
+        .need("format", "specify the value format, such as \"text\" or \"addresses\"")
         .and_then(|item| item.parse(format));
     let enterprise = section.take("enterprise");
     let vendor = section.take("vendor").and_then(|item| item.boolean()).unwrap_or_default();
     section.finish();
     let space = match enterprise {
         Some(item) if vendor => {
-            item.fail("option 43 has no enterprise numbers; set vendor or enterprise, not both");
+            item.fail(
+                "option 43 does not use enterprise numbers; set `vendor` or `enterprise`, not both",
+            );
             return None;
         }
         // The upper bound has 32 bits.
@@ -141,7 +146,7 @@ pub(super) fn format(text: &str) -> Result<Format, String> {
 }
 
 pub(super) fn take_name(section: &mut Section<'_>) -> Option<String> {
-    section.need("name", "specify the name to use in option tables").and_then(|item| {
+    section.need("name", "specify a name for the option").and_then(|item| {
         let name = item.text()?;
         let plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
         if !name.starts_with(|c: char| c.is_ascii_lowercase()) || !name.chars().all(plain) {

@@ -31,7 +31,7 @@ pub(super) fn name(text: &str) -> Result<String, String> {
     }
     match (1..=SUBNET_NAME_LEN_MAX).contains(&text.len()) && !text.contains(char::is_control) {
         true => Ok(text.to_owned()),
-        false => Err(format!("must be one line of 1 to {SUBNET_NAME_LEN_MAX} octets")),
+        false => Err(format!("must be one line of 1 to {SUBNET_NAME_LEN_MAX} bytes")),
     }
 }
 
@@ -40,7 +40,8 @@ fn note(text: &str) -> Result<String, String> {
     match text.len() <= SUBNET_NOTE_LEN_MAX && !text.contains(is_hidden) {
         true => Ok(text.to_owned()),
         false => Err(format!(
-            "must have at most {SUBNET_NOTE_LEN_MAX} octets, and no control characters"
+            "must be at most {SUBNET_NOTE_LEN_MAX} bytes long and must not contain control \
+             characters"
         )),
     }
 }
@@ -70,7 +71,7 @@ mod tests {
         };
         check("vlan = 4095", "subnet[0].vlan");
         check("name = ''", "subnet[0].name: must be one line");
-        check("note = \"\\u001b[2J\"", "no control characters");
+        check("note = \"\\u001b[2J\"", "not contain control characters");
         check("labels = ['a b']", "`a b` is not a valid label");
         check("labels = ['a', 'a']", "`a` is listed twice");
     }

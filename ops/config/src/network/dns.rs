@@ -37,7 +37,7 @@ pub(super) fn read<'a>(mut section: Section<'a>, vpns: &Vpns<'a>) -> DnsSettings
         settings.conflict_retry_seconds = seconds;
     }
     let names = read_keys(section.take("key"), &mut settings);
-    let zones = section.need("zone", "add [[dns.zone]] with name and servers");
+    let zones = section.need("zone", "add a [[dns.zone]] section with `name` and `servers`");
     let mut seen: Vec<(DnsZone, ConfigValue<'_>)> = Vec::new();
     for item in zones.map(|zones| zones.items()).unwrap_or_default() {
         let Some((zone, classless)) = read_zone(&item, &names, vpns) else { continue };
@@ -51,8 +51,8 @@ pub(super) fn read<'a>(mut section: Section<'a>, vpns: &Vpns<'a>) -> DnsSettings
         let labels = zone.name.strip_suffix(IP6_ARPA).unwrap_or_default();
         if labels.len() >= 64 || !labels.chunks(2).all(is_nibble) {
             item.fail(
-                "does not cover an IPv6 prefix; list the digits in reverse order, such as \
-                 \"8.b.d.0.1.0.0.2.ip6.arpa\" for 2001:db8::/32",
+                "the zone name does not correspond to an IPv6 prefix; list the hex digits in \
+                 reverse order, such as \"8.b.d.0.1.0.0.2.ip6.arpa\" for 2001:db8::/32",
             );
         }
         let prefix = match (classless, zone.name.strip_suffix(REVERSE_ROOT)) {
@@ -69,14 +69,16 @@ pub(super) fn read<'a>(mut section: Section<'a>, vpns: &Vpns<'a>) -> DnsSettings
         };
         match prefix {
             Some((prefix, _)) if is_covered(prefix) => {
-                item.fail(format!("is the second zone for {prefix}; remove one"));
+                item.fail(format!(
+                    "another reverse zone already covers {prefix}; remove one of the zones"
+                ));
             }
             Some((prefix, is_classless)) => {
                 settings.reverse.push((prefix, DnsZone { is_classless, ..zone }));
             }
             None => item.fail(
-                "does not end on an octet boundary; use a name such as \"2.0.192.in-addr.arpa\", \
-                 or set `prefix`",
+                "the zone name does not correspond to a prefix on an octet boundary; use a name \
+                 such as \"2.0.192.in-addr.arpa\", or set `prefix`",
             ),
         }
     }
@@ -90,13 +92,13 @@ pub(super) fn read<'a>(mut section: Section<'a>, vpns: &Vpns<'a>) -> DnsSettings
 /// need different servers, or different keys for views at the same server.
 fn clash(zone: &DnsZone, known: &DnsZone, place: &str) -> Option<String> {
     if zone.vpn == known.vpn {
-        return Some(format!("is the same zone as {place}; merge them"));
+        return Some(format!("this is the same zone as {place}; merge them"));
     }
     let both = zone.servers.iter().find(|server| known.servers.contains(server));
     both.filter(|_| zone.key == known.key).map(|server| {
         format!(
-            "is the same zone on {server} as {place}, but in another VPN; use a separate DNS \
-             server for each VPN, or a separate key and view"
+            "this zone on {server} is also used by {place}, which is in another VPN; give each \
+             VPN its own DNS server, or its own TSIG key and DNS view"
         )
     })
 }
@@ -141,9 +143,9 @@ fn read_zone<'a>(
     vpns: &Vpns<'a>,
 ) -> Option<(DnsZone, Option<Prefix>)> {
     let mut section = item.section()?;
-    let name = section.need("name", "for example, name = \"example.net\"");
+    let name = section.need("name", "add a setting such as name = \"example.net\"");
     let name = name.and_then(|item| item.parse(wire_name));
-    let servers = section.need("servers", "for example, servers = [\"192.0.2.53\"]");
+    let servers = section.need("servers", "add a setting such as servers = [\"192.0.2.53\"]");
     let servers = servers.map(|item| {
         if item.items().is_empty() {
             item.fail("must list at least one server");
@@ -165,7 +167,8 @@ fn read_zone<'a>(
     let prefix = section.take("prefix").map(|item| {
         item.parse(|text| match value::prefix(text)? {
             prefix if prefix.len >= 24 => Ok(prefix),
-            _ => Err("has more than 256 addresses; define one zone for each /24".to_owned()),
+            _ => Err("the prefix contains more than 256 addresses; define one zone for each /24"
+                .to_owned()),
         })
     });
     section.finish();
@@ -195,7 +198,7 @@ fn take_over(text: &str) -> Result<TakeOver, String> {
 
 /// Returns a domain name in canonical wire format.
 fn wire_name(text: &str) -> Result<Octets, String> {
-    let wrong = || format!("`{text}` is not a DNS name; for example, \"example.net\"");
+    let wrong = || format!("`{text}` is not a DNS name; use a name such as \"example.net\"");
     if text.contains('\\') || !text.is_ascii() || text.trim_end_matches('.').is_empty() {
         return Err(wrong());
     }
@@ -207,7 +210,9 @@ fn wire_name(text: &str) -> Result<Octets, String> {
 fn server(text: &str) -> Result<SocketAddr, String> {
     let address = text.parse::<IpAddr>().map(|address| SocketAddr::new(address, DNS_PORT));
     address.or_else(|_| text.parse()).map_err(|_| {
-        format!("`{text}` is not an address; for example, \"192.0.2.53\" or \"192.0.2.53:53\"")
+        format!(
+            "`{text}` is not an address; use a value such as \"192.0.2.53\" or \"192.0.2.53:53\""
+        )
     })
 }
 

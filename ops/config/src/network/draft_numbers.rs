@@ -77,7 +77,10 @@ fn refuse_equal(numbers: &[Number<'_>]) {
             None => (first, number),
         };
         if let Some(item) = &at.item {
-            item.fail(format!("{} is also the number of {}; choose another", at.value, other.key));
+            item.fail(format!(
+                "{} is already used for {}; choose another number",
+                at.value, other.key
+            ));
         }
     }
 }
@@ -89,8 +92,9 @@ fn refuse_assigned_type(number: &Number<'_>, by_requestor: bool) {
     match is_lease_query {
         true if by_requestor => {}
         true => item.fail(
-            "10 is also DHCPLEASEQUERY in RFC 4388; set the dialect of draft requestors in \
-             [[leasequery.requestor]], or choose another number",
+            "message type 10 is also DHCPLEASEQUERY in RFC 4388; choose another number, or set \
+             dialect = \"draft\" in [[leasequery.requestor]] for each requestor that uses the \
+             draft protocol",
         ),
         false => item.fail(format!(
             "{} is assigned to another message type ({assigned:?}); choose 19 or above, or set \
@@ -110,7 +114,7 @@ fn refuse_assigned_option(number: &Number<'_>) {
     };
     if own != Some(OptionCode(number.value)) && !PRIVATE_OPTIONS.contains(&number.value) {
         item.fail(format!(
-            "option {} is in the range that IANA assigns; choose one from 224 to 254, or set \
+            "option {} is in the range that IANA assigns; choose a code from 224 to 254, or set \
              force = true",
             number.value
         ));
@@ -125,8 +129,8 @@ fn set_flag(item: &ConfigValue<'_>, forced: bool, flag: &mut u16) {
         return;
     }
     if *flag & FLAG_BROADCAST != 0 {
-        item.fail("includes the BROADCAST bit, 0x8000; the usual value is 0x4000");
+        item.fail("the value includes the BROADCAST bit (0x8000); the usual value is 0x4000");
     } else if flag.count_ones() != 1 {
-        item.fail("must be one bit; the usual value is 0x4000");
+        item.fail("must have exactly one bit set; the usual value is 0x4000");
     }
 }

@@ -18,7 +18,7 @@ pub(super) fn read(list: Option<ConfigValue<'_>>) -> Vec<Hook> {
     let mut hooks: Vec<Hook> = Vec::new();
     for item in list.items() {
         let Some(mut section) = item.section() else { continue };
-        let url = section.need("url", "for example, url = \"https://crm.example/dhcp\"");
+        let url = section.need("url", "add a setting such as url = \"https://crm.example/dhcp\"");
         let url = url.and_then(|item| item.parse(url_text));
         let secret = section.take("secret").and_then(|item| item.parse(secret));
         let events = section.take("events").map(|item| item.items()).unwrap_or_default();
@@ -42,7 +42,9 @@ fn url_text(text: &str) -> Result<String, String> {
     });
     match is_whole {
         true => Ok(text.to_owned()),
-        false => Err(format!("`{text}` is not a URL such as https://crm.example/dhcp")),
+        false => {
+            Err(format!("`{text}` is not a valid URL; use a URL such as https://crm.example/dhcp"))
+        }
     }
 }
 
@@ -51,7 +53,8 @@ fn secret(text: &str) -> Result<Octets, String> {
     let octets =
         text.strip_prefix(SECRET_PREFIX).and_then(|text| BASE64_STANDARD.decode(text).ok());
     octets.filter(|octets| SECRET_LEN.contains(&octets.len())).map(Octets::from).ok_or_else(|| {
-        "use `whsec_` followed by the output of `openssl rand -base64 32`".to_owned()
+        "invalid secret; use `whsec_` followed by the output of `openssl rand -base64 32`"
+            .to_owned()
     })
 }
 

@@ -13,7 +13,7 @@ const BASE64: GeneralPurpose = GeneralPurpose::new(
 
 /// The text is no secret. The error does not contain the text, which may be most of a secret.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("is not base64; use the secret as printed by tsig-keygen or keymgr")]
+#[error("the secret is not valid base64; enter it exactly as printed by tsig-keygen or keymgr")]
 pub(super) struct KeySecretError;
 
 /// Returns the octets of a secret in base64 (RFC 4648 section 4).

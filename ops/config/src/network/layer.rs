@@ -159,7 +159,10 @@ pub(super) fn networks<'a>(
         section.finish();
         let Some(name) = name else { continue };
         if let Some(first) = networks.get(name) {
-            item.fail(format!("{name} is already defined by {}; merge them", first.item.path));
+            item.fail(format!(
+                "{name} is already defined by {}; merge the two entries",
+                first.item.path
+            ));
             continue;
         }
         networks.insert(name, NetworkKeys { item, layer });
@@ -185,7 +188,7 @@ pub(super) fn vendor_classes(
         section.finish();
         let Some(identifier) = identifier else { continue };
         if classes.iter().any(|known| known.identifier == identifier) {
-            item.fail("a class for this identifier already exists; merge them");
+            item.fail("a class for this identifier already exists; merge the two classes");
             continue;
         }
         classes.push(VendorClass { identifier, options: options.unwrap_or_default() });

@@ -127,14 +127,20 @@ impl<'a> LeaseKeys<'a> {
             && let Some((_, item)) = self.default.as_ref().or(self.min.as_ref())
         {
             let (default, min) = (shown(times.default_seconds), shown(times.min_seconds));
-            item.fail(format!("default {default} is below min {min}; raise default or lower min"));
+            item.fail(format!(
+                "the default lease time ({default}) is below the minimum ({min}); raise \
+                 `default` or lower `min`"
+            ));
         }
         if times.max_seconds < times.default_seconds
             && !times.fits_default
             && let Some((_, item)) = self.default.as_ref().or(self.max.as_ref())
         {
             let (default, max) = (shown(times.default_seconds), shown(times.max_seconds));
-            item.fail(format!("default {default} is above max {max}; lower default or raise max"));
+            item.fail(format!(
+                "the default lease time ({default}) is above the maximum ({max}); lower \
+                 `default` or raise `max`"
+            ));
         }
         let wrong = misordered(times.renew, times.rebind);
         if let (Some(reason), Some((_, item))) =
@@ -156,7 +162,7 @@ pub(super) fn misordered(renew: LeasePart, rebind: LeasePart) -> Option<&'static
             Some("renew must be less than rebind; typical values are 1/2 and 7/8 of the lease time")
         }
         (LeasePart::Permille(_), LeasePart::Seconds(_)) => {
-            Some("rebind is a duration, so renew must be one too; for example, \"30m\"")
+            Some("rebind is a duration, so renew must also be a duration, such as \"30m\"")
         }
         _ => None,
     }

@@ -37,7 +37,7 @@ pub(super) fn read(mut section: Section<'_>, network: &Settings) -> LeasequerySe
         settings.authentication_required = required.boolean().unwrap_or_default();
         if settings.authentication_required && settings.secrets.is_empty() {
             required.fail(
-                "no requestor can authenticate without a secret; add at least one \
+                "authentication is required, but no secret is configured; add at least one \
                  [[leasequery.secret]]",
             );
         }
@@ -124,7 +124,7 @@ fn read_dialects(section: &mut Section<'_>, settings: &mut LeasequerySettings) {
     let Some(item) = section.take("dialects") else { return };
     let dialects = item.parse_each(dialect);
     if item.items().is_empty() {
-        item.fail("is empty; list \"rfc\", \"draft\" or both, or remove [leasequery]");
+        item.fail("the list is empty; specify \"rfc\", \"draft\" or both, or remove [leasequery]");
     }
     settings.rfc = dialects.contains(&LeasequeryDialect::Rfc);
     settings.draft = dialects.contains(&LeasequeryDialect::Draft);
@@ -139,7 +139,7 @@ fn read_limits(section: &mut Section<'_>, settings: &mut LeasequerySettings) {
     settings.connections_per_requestor_max = most.div_ceil(2);
     match of_one.and_then(|item| Some((item.integer(1..=CONNECTIONS_MAX.into())?, item))) {
         Some((number, item)) if number > most.into() => {
-            item.fail(format!("{number} is above max_connections, which is {most}"));
+            item.fail(format!("{number} exceeds max_connections ({most})"));
         }
         // The number is below CONNECTIONS_MAX, so it fits.
         Some((number, _)) => settings.connections_per_requestor_max = number as u32,
@@ -178,8 +178,11 @@ fn read_active(mut section: Section<'_>) -> ActiveLeasequerySettings {
     set(&mut active.enabled, flag(&mut section, "enabled"));
     set(&mut active.insecure, flag(&mut section, "insecure"));
     if active.insecure && !active.enabled {
-        section
-            .fail("insecure", "has no effect without enabled = true; enable it or remove this key");
+        section.fail(
+            "insecure",
+            "this key has no effect while active leasequery is disabled; set enabled = true \
+                 or remove this key",
+        );
     }
     set(&mut active.idle_timeout_seconds, seconds(&mut section, "idle_timeout"));
     set(&mut active.send_timeout_seconds, seconds(&mut section, "send_timeout"));
@@ -196,10 +199,10 @@ fn read_secrets(list: Option<ConfigValue<'_>>) -> Vec<LeasequerySecret> {
         let id = section.need("id", "specify the secret ID, a number that the requestor sends");
         let id = id.and_then(|id| id.integer(0..=u32::MAX.into()));
         let protocol = section
-            .need("protocol", "write \"delayed\" (HMAC-MD5) or \"token\"")
+            .need("protocol", "specify \"delayed\" (HMAC-MD5) or \"token\"")
             .and_then(|item| item.parse(protocol));
         let secret = section
-            .need("secret", "specify the secret as text, or in hexadecimal after \"0x\"")
+            .need("secret", "specify the secret as text, or in hexadecimal with a \"0x\" prefix")
             .and_then(|item| item.parse(secret));
         section.finish();
         let (Some(id), Some(protocol), Some(secret)) = (id, protocol, secret) else { continue };
@@ -227,7 +230,8 @@ fn protocol(text: &str) -> Result<AuthenticationProtocol, String> {
 fn secret(text: &str) -> Result<replication_ledger::Octets, String> {
     refuse_hidden(text)?;
     value::identifier(text).map_err(|_| {
-        "is empty, or not hexadecimal after \"0x\"; use text or an even number of hex digits"
+        "the secret is empty or is not valid hexadecimal; use text, or \"0x\" followed by an \
+         even number of hex digits"
             .to_owned()
     })
 }
@@ -253,7 +257,7 @@ fn read_requestors(
             settings.requestors.push(requestor);
         }
         if let Some(first) = places.insert(prefix.clone(), item.path.clone()) {
-            item.fail(format!("{prefix} is already used by {first}; merge them"));
+            item.fail(format!("{prefix} is already used by {first}; merge the two entries"));
         }
     }
 }
@@ -272,7 +276,7 @@ fn read_requestor(
     subnets: &[Subnet],
 ) -> Option<RequestorSettings> {
     let prefix = section
-        .need("prefix", "for example, prefix = \"192.0.2.7/32\"")
+        .need("prefix", "add a setting such as prefix = \"192.0.2.7/32\"")
         .and_then(|item| requestor_prefix(&item, subnets));
     let spoken = section.take("dialect").and_then(|item| {
         let dialect = item.parse(dialect)?;
@@ -281,7 +285,9 @@ fn read_requestor(
             LeasequeryDialect::Draft => settings.draft,
         };
         if !is_spoken {
-            item.fail("is not among leasequery.dialects; add it there or remove it here");
+            item.fail(
+                "this dialect is not listed in leasequery.dialects; add it there or remove it here",
+            );
         }
         Some(dialect)
     });
@@ -301,7 +307,7 @@ fn read_requestor(
 fn take_queries(section: &mut Section<'_>) -> Option<Vec<LeasequeryKind>> {
     section.take("queries").map(|item| {
         if item.items().is_empty() {
-            item.fail("is empty; remove it to permit all query types");
+            item.fail("the list is empty; remove this key to permit all query types");
         }
         item.parse_each(query)
     })
@@ -311,7 +317,7 @@ fn take_certificate_name(section: &mut Section<'_>) -> Option<String> {
     section.take("certificate_name").and_then(|item| {
         let name = item.text()?;
         if name.is_empty() {
-            item.fail("must not be empty; remove it to accept any name");
+            item.fail("must not be empty; remove this key to accept any certificate name");
         }
         Some(name.to_owned())
     })

@@ -33,8 +33,8 @@ pub(super) fn warn(drafts: &[SubnetDraft<'_>], settings: &Settings) {
             if !is_on_link && routes.is_none() {
                 let prefix = draft.prefix;
                 draft.item.warn(format!(
-                    "the router {router} is outside {prefix}, so its clients cannot reach it; \
-                     correct routers"
+                    "the router {router} is outside {prefix}, so clients in that subnet cannot \
+                     reach it; correct the `routers` option"
                 ));
             }
             warn_if_in_pool(draft, "router", router);
@@ -44,8 +44,9 @@ pub(super) fn warn(drafts: &[SubnetDraft<'_>], settings: &Settings) {
         }
         match (routers(own).next(), routes) {
             (Some(router), Some(routes)) if !has_default_route(routes) => draft.item.warn(format!(
-                "clients that receive classless-static-routes ignore routers, so clients of {} \
-                 have no default route; add \"0.0.0.0/0 {router}\" to the routes",
+                "clients that receive classless-static-routes ignore the `routers` option, so \
+                 clients in {} will have no default route; add \"0.0.0.0/0 {router}\" to the \
+                 routes",
                 draft.prefix
             )),
             (None, None) if own.is_empty() && !classes_have_routers => {
@@ -58,8 +59,9 @@ pub(super) fn warn(drafts: &[SubnetDraft<'_>], settings: &Settings) {
                     .any(|options| names_router(options));
                 if !has_one && !draft.pools.ranges.is_empty() {
                     draft.item.warn(format!(
-                        "the clients of {} get no router; set routers in its options, or routers \
-                         = {{ send = \"never\" }} if the network has none",
+                        "clients in {} will not receive a default router; set `routers` in the \
+                         subnet's options, or set routers = {{ send = \"never\" }} if the subnet \
+                         has no router",
                         draft.prefix
                     ));
                 }
@@ -86,8 +88,9 @@ fn warn_if_in_pool(draft: &SubnetDraft<'_>, what: &str, address: Ipv4Addr) {
         && !is_reserved()
     {
         item.warn(format!(
-            "{pool} includes the {what} {address}, which is never assigned; add exclude = \
-             [\"{address}\"], and also exclude other devices with static addresses"
+            "{pool} includes the {what} {address}, whose address will never be assigned to a \
+             client; add exclude = [\"{address}\"], and also exclude any other devices with \
+             static addresses"
         ));
     }
 }
@@ -114,7 +117,7 @@ mod tests {
         let router = |address| format!("options.routers = [\"{address}\"]\n");
         let (good, in_pool) = (router("10.30.0.1"), router("10.30.0.2"));
         let exclude = "exclude = [\"10.30.0.2\"]";
-        check("", "get no router", "options.routers = { send = \"never\" }");
+        check("", "not receive a default router", "options.routers = { send = \"never\" }");
         check(&router("10.3.0.1"), "10.3.0.1 is outside 10.30.0.0/24", &good);
         check(&in_pool, exclude, &format!("{in_pool}{exclude}"));
         let relay = format!("{good}relays = [\"10.30.0.2\"]\n");

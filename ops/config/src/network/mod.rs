@@ -190,7 +190,7 @@ fn read_cluster(mut cluster: Section<'_>, settings: &mut Settings) {
     {
         match u16::try_from(seconds) {
             Ok(seconds) => settings.takeover_secs = seconds,
-            Err(_) => item.fail("must fit the 16-bit `secs` field; use at most \"18h\""),
+            Err(_) => item.fail("must fit in the 16-bit `secs` field; use at most \"18h\""),
         }
     }
     if let Some(order) = cluster.take("auto_partner_down").and_then(old_names::partner_down_table) {
@@ -199,7 +199,7 @@ fn read_cluster(mut cluster: Section<'_>, settings: &mut Settings) {
     let choice = |text: &str| match text {
         "serve" => Ok(false),
         "wait" => Ok(true),
-        _ => Err("write \"serve\" or \"wait\"".to_owned()),
+        _ => Err("must be \"serve\" or \"wait\"".to_owned()),
     };
     if let Some(waits) = cluster.take("after_restart").and_then(|item| item.parse(choice)) {
         settings.waits_after_restart = waits;
@@ -219,7 +219,7 @@ fn network_of_any_family(text: &str) -> Result<replication_ledger::Prefix6, Stri
         Ok(IpNet::V6(network)) => (network.addr(), network.prefix_len()),
         Err(_) => {
             return Err(format!(
-                "`{text}` is not an address or a network; for example, \"10.30.0.1\" or \
+                "`{text}` is not an address or a network; use a value such as \"10.30.0.1\" or \
                  \"2001:db8::/48\""
             ));
         }
@@ -229,13 +229,13 @@ fn network_of_any_family(text: &str) -> Result<replication_ledger::Prefix6, Stri
 
 fn read_auto_partner_down(mut order: Section<'_>) -> Option<AutoPartnerDown> {
     let member = order
-        .need("member", "specify the id of the member that may declare partner-down automatically")
+        .need("member", "specify the ID of the member that may declare partner-down automatically")
         .and_then(|item| item.integer(1..=u64::from(u32::MAX)));
-    let after = order.need("after", "for example, after = \"5m\"").and_then(|item| {
+    let after = order.need("after", "add a setting such as after = \"5m\"").and_then(|item| {
         let seconds = item.parse(value::duration)?;
         if seconds < AUTO_PARTNER_DOWN_MIN {
             item.fail(
-                "is too short to distinguish a restart of the partner from a failure; use at \
+                "this delay is too short to distinguish a partner restart from a failure; use at \
                  least \"1m\"",
             );
         }
@@ -252,7 +252,7 @@ fn read_subnet<'a>(
 ) -> Option<SubnetDraft<'a>> {
     let mut section = item.section()?;
     let prefix = section
-        .need("prefix", "for example, prefix = \"10.20.0.0/16\"")
+        .need("prefix", "add a setting such as prefix = \"10.20.0.0/16\"")
         .and_then(|item| item.parse(subnet_prefix));
     let description = description::read(&mut section);
     let network = section.take("network").and_then(|item| item.text().map(str::to_owned));
@@ -315,8 +315,8 @@ fn read_reservation<'a>(
     section.finish();
     if keys.len() != 1 {
         item.fail(format!(
-            "has {} client identifiers; specify exactly one of mac, client-id, circuit-id, \
-             remote-id, subscriber-id, relay-id, match",
+            "the reservation has {} client identifiers; specify exactly one of mac, client-id, \
+             circuit-id, remote-id, subscriber-id, relay-id, match",
             keys.len()
         ));
         return None;

@@ -8,18 +8,19 @@ use server_wire::Format;
 use server_wire::options::registry;
 use utoipa::ToSchema;
 
-/// An option that can be set by its name.
+/// A DHCP option that can be set by name.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct OptionName {
-    /// Its key in `options`.
+    /// The option name, used as the key in `options`.
     pub name: String,
-    /// Its number.
+    /// The option code.
     pub code: u8,
-    /// The JSON type of its value, or of each item of its list: `string`, `number` or `boolean`.
+    /// The JSON type of the option value, or of each item if the value is a list: `string`,
+    /// `number` or `boolean`.
     pub item_type: String,
-    /// True if its value is a list.
+    /// True if the option takes a list of values.
     pub is_list: bool,
-    /// A valid value, with commas between the items of a list.
+    /// An example value. List items are separated by commas.
     pub example: String,
 }
 

@@ -35,13 +35,16 @@ fn enterprises(section: &Section<'_>, definitions: &Definitions) -> Option<Vec<u
     let mut data = Vec::new();
     for (number, item) in section.entries() {
         let Ok(enterprise) = number.parse() else {
-            item.fail(format!("`{number}` is not an enterprise number; for example, 4491"));
+            item.fail(format!("`{number}` is not an enterprise number; use a value such as 4491"));
             continue;
         };
         let Some(space) = item.section() else { continue };
         let block = sub_options(&space, Space::Enterprise(enterprise), definitions);
         if VendorBlocks::encode_block(enterprise, &block, &mut data).is_none() {
-            item.fail(format!("has {} octets; the limit per enterprise is 255", block.len()));
+            item.fail(format!(
+                "the sub-options total {} octets; the limit per enterprise number is 255",
+                block.len()
+            ));
         }
     }
     Some(data)
@@ -68,7 +71,10 @@ fn sub_options(section: &Section<'_>, space: Space, definitions: &Definitions) -
         };
         let Some(value) = value else { continue };
         if value.len() > PART_LEN_MAX {
-            item.fail(format!("has {} octets; the limit per sub-option is 255", value.len()));
+            item.fail(format!(
+                "the value is {} octets long; the limit per sub-option is 255",
+                value.len()
+            ));
         } else if found.insert(code, value).is_some() {
             item.fail(format!("sub-option {code} is set twice; remove one"));
         }
@@ -125,7 +131,8 @@ fn in_long_form(
         }
         return Some(OptionValue { sending, ..OptionValue::new(code.0, Vec::new()) });
     }
-    let value = section.need("value", "specify text, or hexadecimal after \"0x\"");
+    let value =
+        section.need("value", "specify the value as text, or in hexadecimal with a \"0x\" prefix");
     let format = section.take("format");
     section.finish();
     let code = match code {
@@ -170,7 +177,8 @@ fn by_name(name: &str, item: &ConfigValue<'_>, definitions: &Definitions) -> Opt
             _ => item.suggestion(name, names),
         };
         if server_wire::v6::OptionCode::by_name(name).is_some() {
-            suggestion += "this is a DHCPv6 option: see options6, --family ipv6 and --option6; ";
+            suggestion += "this is a DHCPv6 option, so set it in `options6` (on the command \
+                line, use --family ipv6 or --option6); ";
         }
         item.fail(format!(
             "unknown option; {suggestion}use {name} = {{ code = N, value = \"0x…\" }} if you know \
@@ -181,8 +189,8 @@ fn by_name(name: &str, item: &ConfigValue<'_>, definitions: &Definitions) -> Opt
     refuse_set_by_server(code, item)?;
     if code.is_private_for_clients() {
         item.fail(format!(
-            "option {code} is reserved for leasequery; to send it to clients, use a custom name = \
-             {{ code = {}, value = \"…\" }}",
+            "option {code} is reserved for leasequery; to send it to clients, define it under \
+             another name: NAME = {{ code = {}, value = \"…\" }}",
             code.0
         ));
         return None;
@@ -254,12 +262,12 @@ pub(super) fn encode_with(
 /// Returns what to do instead, if the server or the client writes this option.
 pub(super) fn instead_of(code: OptionCode) -> Option<&'static str> {
     match code.0 {
-        51 | 58 | 59 => Some("use the `lease` section"),
-        54 => Some("use `server_id` in member.toml"),
-        12 => Some("use the `hostname` key of a reservation"),
-        50 | 52 | 53 | 55 | 57 | 61 | 82 | 90 | 91 | 92 | 118 | 221 => {
-            Some("the server sets it automatically; remove it")
-        }
+        51 | 58 | 59 => Some("use the `lease` section instead"),
+        54 => Some("set `server_id` in member.toml instead"),
+        12 => Some("set `hostname` in a reservation instead"),
+        50 | 52 | 53 | 55 | 57 | 61 | 82 | 90 | 91 | 92 | 118 | 221 => Some(
+            "the server handles this option automatically, so remove it from the configuration",
+        ),
         _ => None,
     }
 }

@@ -37,7 +37,7 @@ impl<'a> Pools<'a> {
 
     fn add(&mut self, mut table: Section<'a>, layer: &Layer<'a>) {
         let range = table
-            .need("range", "for example, range = \"10.20.1.0-10.20.1.99\"")
+            .need("range", "add a setting such as range = \"10.20.1.0-10.20.1.99\"")
             .and_then(|item| Some((item.parse(value::range)?, item)));
         self.excluded.append(&mut ranges(table.take("exclude")));
         let classes = classes_of(&mut table, layer, ClassFamily::Ipv4);
@@ -105,12 +105,13 @@ pub(super) fn classes_of(
     let place_of = |item: &ConfigValue<'_>| {
         let name = item.text()?;
         let Some(place) = layer.class_names.iter().position(|known| known == name) else {
-            item.fail(format!("no [[class]] has the name {name}"));
+            item.fail(format!("there is no [[class]] named {name}"));
             return None;
         };
         if ![family, ClassFamily::All].contains(&layer.class_families[place]) {
             item.fail(format!(
-                "class {name} applies only to the other address family; set its family = \"all\""
+                "class {name} does not apply to this pool's address family; set family = \"all\" \
+                 in the class"
             ));
         }
         u16::try_from(place).ok()

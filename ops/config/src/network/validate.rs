@@ -24,7 +24,7 @@ pub(super) fn subnets(drafts: &mut [SubnetDraft<'_>]) {
             && prefix.contains(draft.prefix.address)
         {
             draft.item.fail(format!(
-                "{} overlaps {prefix} of {}; subnets must not overlap",
+                "{} overlaps {prefix} in {}; subnets must not overlap",
                 draft.prefix, item.path
             ));
         } else {
@@ -49,8 +49,8 @@ fn vpns(drafts: &[SubnetDraft<'_>]) {
         let first = *first_of.entry(network).or_insert(draft);
         if first.vpn != draft.vpn {
             draft.item.fail(format!(
-                "{} of network {network} is in a different VPN from {}; use the same vpn, or \
-                 separate networks",
+                "{} in shared network {network} is in a different VPN from {}; put the subnets \
+                 in the same VPN or in separate shared networks",
                 draft.prefix, first.prefix
             ));
         }
@@ -62,8 +62,8 @@ fn pings(drafts: &[SubnetDraft<'_>]) {
     let in_vpns = drafts.iter().filter(|draft| draft.vpn.number() != VpnNumber::GLOBAL);
     for draft in in_vpns.filter(|draft| draft.clients.ping_check_millis > 0) {
         draft.item.fail(format!(
-            "{} is in a VPN, which ping_check cannot reach; set clients = {{ ping_check = \"0s\" \
-             }} in the subnet or its network",
+            "{} is in a VPN, where ping_check is not supported; set clients = {{ ping_check = \
+             \"0s\" }} in the subnet or its shared network",
             draft.prefix
         ));
     }
@@ -80,7 +80,10 @@ fn ignored_client_ids(drafts: &[SubnetDraft<'_>]) {
         }
         for (reservation, item) in &draft.reservations {
             if matches!(reservation.key, ReservationKey::ClientIdentifier(_)) {
-                item.fail("has a client-id, but ignore_client_id is set for its link; use mac");
+                item.fail(
+                    "this reservation uses `client-id`, but `ignore_client_id` is set on its \
+                     link; use `mac` instead",
+                );
             }
         }
     }
@@ -107,7 +110,7 @@ fn pools(draft: &mut SubnetDraft<'_>) {
         if let Some((other, place)) = before
             && other.intersection(pool).is_some()
         {
-            item.fail(format!("{pool} overlaps {other} of {}; merge them", place.path));
+            item.fail(format!("{pool} overlaps {other} in {}; merge them", place.path));
         }
         if before.is_none_or(|(other, _)| other.last < pool.last) {
             before = Some(entry);
@@ -117,7 +120,7 @@ fn pools(draft: &mut SubnetDraft<'_>) {
     for (range, item) in &draft.pools.excluded {
         let mut pools = draft.pools.ranges.iter();
         if !pools.any(|(pool, _)| pool.intersection(range).is_some()) {
-            item.fail(format!("{range} is not in any pool of {prefix}; remove it"));
+            item.fail(format!("{range} is not in any pool in {prefix}; remove it from `exclude`"));
         }
     }
 }
@@ -150,7 +153,7 @@ fn reservations(draft: &mut SubnetDraft<'_>) {
         }
         if let Some(first) = by_key.get(&reservation.key) {
             item.fail(format!(
-                "{} already has a reservation in this subnet, {}; remove one",
+                "{} already has a reservation in this subnet ({}); remove one of the two",
                 reservation.key, first.path
             ));
         } else {
@@ -181,8 +184,8 @@ fn relays(drafts: &[SubnetDraft<'_>]) {
             if let Some((other, place)) = seen.get(&VpnAddress { vpn, ip: *relay }) {
                 if !same_link(draft, other) {
                     item.fail(format!(
-                        "{relay} is also a relay agent of another link ({}); remove \
-                         one, or put both subnets in the same network",
+                        "relay agent {relay} is also listed for another link ({}); remove one of \
+                         the entries, or put both subnets in the same shared network",
                         place.path
                     ));
                 }
@@ -200,8 +203,8 @@ fn relays(drafts: &[SubnetDraft<'_>]) {
             let around = around.filter(holds);
             if let Some(around) = around.filter(|around| !same_link(draft, around)) {
                 item.fail(format!(
-                    "{relay} is inside {} of {}, which is on another link; remove it, or put both \
-                     subnets in the same network",
+                    "{relay} is inside {} ({}), which is on another link; remove this relay \
+                     address, or put both subnets in the same shared network",
                     around.prefix, around.item.path
                 ));
             }

@@ -30,7 +30,7 @@ impl<'a> Vpns<'a> {
             known.entry(vpn.number()).or_insert_with(|| (vpn.clone(), item.clone()));
         if *first != vpn {
             item.fail(format!(
-                "{} and {} of {} have the same hash, {:08x}; rename one of them",
+                "VPNs {} and {} (in {}) have the same hash ({:08x}); rename one of them",
                 vpn_text(&vpn).unwrap_or_default(),
                 vpn_text(first).unwrap_or_default(),
                 place.path,

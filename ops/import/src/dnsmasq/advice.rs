@@ -3,11 +3,12 @@
 use crate::report::Weight::{self, Changed, Missing, Unneeded};
 
 const LISTENING: &str = "Set `interfaces` and `listen` in each server's member.toml.";
-const TFTP: &str = "Leasehold has no TFTP server. Keep dnsmasq for that, without `dhcp-range`.";
+const TFTP: &str = "Leasehold has no TFTP server. Keep running dnsmasq for TFTP, with its \
+    `dhcp-range` lines removed.";
 const MENU: &str = "Leasehold does not generate PXE menus. Set a boot loader for each architecture in a \
      [[class]]; see docs/operate/network-boot.md.";
-const SCRIPT: &str = "Leasehold does not run scripts. A [[hook]] or `leasehold lease watch` provides the same \
-     events.";
+const SCRIPT: &str = "Leasehold does not run scripts. To act on lease events, use a [[hook]] or \
+    `leasehold lease watch`.";
 const NAMES: &str = "This setting affects names in dnsmasq's built-in DNS server. For dynamic \
     DNS, see `[clients.dns]`.";
 
@@ -30,7 +31,8 @@ const ADVICE: &[(&str, Weight, &str)] = &[
     (
         "dhcp-lease",
         Unneeded,
-        "The cluster stores all leases itself, limited only by the pool sizes.",
+        "Leasehold manages its own lease database. The number of leases is limited only by the \
+         pool sizes.",
     ),
     ("dhcp-ignore-names", Changed, NAMES),
     ("dhcp-generate-names", Changed, NAMES),
@@ -39,7 +41,11 @@ const ADVICE: &[(&str, Weight, &str)] = &[
     ("dhcp-ttl", Unneeded, NAMES),
     ("dhcp-duid", Unneeded, IPV6),
     ("enable-ra", Changed, IPV6),
-    ("dhcp-relay", Missing, "The server is not a relay agent. Use `leasehold-relay`."),
+    (
+        "dhcp-relay",
+        Missing,
+        "The Leasehold server does not act as a relay agent. Use `leasehold-relay`.",
+    ),
     (
         "dhcp-proxy",
         Missing,
@@ -64,6 +70,7 @@ pub(super) const IPV6: &str = "IPv6 is not imported from dnsmasq. Add a [[subnet
 
 /// Returns the weight and the advice for a line with this name.
 pub(super) fn of(name: &str) -> (Weight, &'static str) {
-    let other = (Unneeded, "This setting is for dnsmasq's DNS server or its process.");
+    let other =
+        (Unneeded, "This setting affects only dnsmasq's DNS server or the dnsmasq process itself.");
     ADVICE.iter().find(|row| name.starts_with(row.0)).map_or(other, |row| (row.1, row.2))
 }

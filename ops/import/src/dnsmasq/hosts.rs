@@ -42,7 +42,9 @@ impl HostLine {
                     }
                 }
                 Some(("set" | "net", tag)) => drop(host.classes.insert(tag.to_owned())),
-                Some(("tag", _)) => return Err("a host cannot depend on a tag".to_owned()),
+                Some(("tag", _)) => {
+                    return Err("a host reservation cannot be conditional on a tag".to_owned());
+                }
                 Some(_) => {
                     let pattern =
                         values::hardware(text).ok_or(format!("`{text}` is not a MAC address"))?;
@@ -176,8 +178,8 @@ impl Importer<'_> {
             }
             host.subnet = host.addresses.first().and_then(|it| Prefix::find(&prefixes, *it));
             if host.subnet.is_none() && !host.addresses.is_empty() {
-                let advice =
-                    "This address is not in the subnet of any range, so dnsmasq never used it.";
+                let advice = "This address is not in any subnet that has a `dhcp-range`, so \
+                    dnsmasq never used it.";
                 self.report.unneeded(&host.place, &format!("host {}", host.name), advice);
                 continue;
             }

@@ -72,9 +72,9 @@ impl Importer<'_> {
             let on_link = Condition::on_links([subnet.link()].into_iter());
             self.generated.ignore(on_link.and(served.not()), &subnet.place);
         } else if served != Condition::ALWAYS {
-            let advice = "dnsmasq ignored this host unless it matched the tags of a range in its \
-                subnet. Leasehold always assigns the reserved address. To prevent that, block \
-                the host.";
+            let advice = "dnsmasq ignored this host unless it matched the tags on a `dhcp-range` \
+                in its subnet. Leasehold always assigns the reserved address. To prevent that, \
+                block the host.";
             let shown = format!("a host in {prefix}");
             hosts.iter().for_each(|place| self.report.changed(place, &shown, advice));
         }
@@ -261,8 +261,9 @@ impl Importer<'_> {
     fn check_subnet(&mut self, subnet: &Subnet, level: &Level, ranges: &[&Range]) {
         let shown = format!("subnet {}", subnet.prefix);
         for range in ranges.iter().filter(|range| range.is_guessed) {
-            let advice = "dnsmasq took the netmask from its interface, so the importer had to guess it. \
-                 Import again with `--address ADDRESS/LENGTH` of that interface.";
+            let advice = "dnsmasq took the netmask from its interface, so the importer had to \
+                guess it. Import again with `--address ADDRESS/LENGTH`, specifying that \
+                interface's address.";
             self.report.changed(&range.place, &shown, advice);
         }
         let has_line = |code| {
@@ -275,10 +276,10 @@ impl Importer<'_> {
             self.addresses.is_empty() && self.serves_dns && !has_line(6),
         ];
         let advice = [
-            "Without `option:router`, dnsmasq sent the relay agent's address or its own as the \
-             router. Set `routers` in the `options` of this subnet.",
-            "Without `option:dns-server`, dnsmasq sent its own address as the DNS server. Set \
-             `domain-name-servers` in `[options]`.",
+            "Because `option:router` was not set, dnsmasq sent the relay agent's address or its \
+             own as the router. Set `routers` in this subnet's `options`.",
+            "Because `option:dns-server` was not set, dnsmasq sent its own address as the DNS \
+             server. Set `domain-name-servers` in `[options]`.",
         ];
         for (_, advice) in lacks.into_iter().zip(advice).filter(|(is_lacking, _)| *is_lacking) {
             self.report.missing(&subnet.place, &shown, advice);
@@ -288,8 +289,8 @@ impl Importer<'_> {
                 && boot.file.as_ref().is_some_and(|it| !it.is_empty())
         };
         if level.boot.iter().any(|(_, boot)| loads_from_server(boot)) {
-            let advice = "Without a server in `dhcp-boot`, dnsmasq sent its own address. Set `next_server` \
-                 in `[boot]` to the address of the TFTP server.";
+            let advice = "Because `dhcp-boot` did not specify a server, dnsmasq sent its own \
+                address. Set `next_server` in `[boot]` to the address of the TFTP server.";
             self.report.missing(&subnet.place, &shown, advice);
         }
         for domain in &self.domains {
@@ -297,13 +298,14 @@ impl Importer<'_> {
             let overlaps = |own: &&RangeInclusive<_>| *own.start() <= last && first <= *own.end();
             let own = domain.addresses.as_ref().filter(overlaps);
             if own.is_some_and(|own| !own.contains(&first) || !own.contains(&last)) {
-                let advice = "This domain applies to part of a subnet. It was set for the pools that begin \
-                     in that part. For hosts, set it in `options` in the host file.";
+                let advice = "This domain applies to an address range that covers only part of a \
+                    subnet. The importer set it on the pools that start within that range. For \
+                    host reservations, set the domain under `options` in the host file.";
                 self.report.changed(&domain.place, &format!("domain={}", domain.name), advice);
             }
         }
     }
 }
 
-const FOR_SUBNETS: &str =
-    "`renew` and `rebind` are the same for all clients of a subnet. Set them in its `lease`.";
+const FOR_SUBNETS: &str = "T1 and T2 cannot vary between clients in a subnet. Set `renew` and \
+    `rebind` in the subnet's `lease` section.";

@@ -70,7 +70,7 @@ fn fields(value: &str) -> Result<Vec<Word>, String> {
 fn quoted(characters: &mut std::str::Chars<'_>, field: &mut Word) -> Result<(), String> {
     field.is_quoted = true;
     loop {
-        let character = match characters.next().ok_or("a `\"` is never closed")? {
+        let character = match characters.next().ok_or("missing closing `\"`")? {
             '"' => return Ok(()),
             '\\' => {
                 let escapes = ["\"\"", "\\\\", "t\t", "n\n", "r\r", "b\x08", "e\x1b"];

@@ -126,7 +126,9 @@ impl<'s> Importer<'s> {
                 self.report.unneeded(&line.place, &line.shown(), advice::IPV6);
             }
             "dhcp-range" if has(|text| text == "proxy") => {
-                return Err("Leasehold is not a PXE proxy, so configure `[boot]`".to_owned());
+                return Err(
+                    "Leasehold cannot act as a PXE proxy; configure `[boot]` instead".to_owned()
+                );
             }
             "dhcp-range" => self.ranges.push(Range::parse(line, &self.addresses)?),
             "dhcp-host" => self.host_lines.push(HostLine::parse(line)?),
@@ -173,12 +175,13 @@ impl<'s> Importer<'s> {
         if let Some(advice) = written_by_server(code).filter(|_| !matches!(code, 58 | 59)) {
             self.report.missing(&line.place, &line.shown(), advice);
         } else if option.names_server() && self.addresses.is_empty() {
-            let advice = "0.0.0.0 means the address of the old server. Import again with \
-                `--address` set to that server's address.";
+            let advice = "In dnsmasq, 0.0.0.0 stands for the server's own address. Import again \
+                with `--address` set to the old server's address.";
             self.report.missing(&line.place, &line.shown(), advice);
         } else if option.is_of_vendor() {
-            let advice = "With these options, dnsmasq echoed the client's option 60. If a client needs \
-                 that, add `vendor-class-identifier` to them.";
+            let advice = "dnsmasq echoed the client's option 60 when it sent these vendor \
+                options. If a client relies on this behavior, set `vendor-class-identifier` \
+                alongside the vendor options.";
             self.report.changed(&line.place, &line.shown(), advice);
         }
         Ok(())
@@ -188,10 +191,13 @@ impl<'s> Importer<'s> {
         let address = |text: &str| {
             let own = self.addresses.iter().find(|own| own.interface.as_deref() == Some(text));
             let found = text.parse().ok().or(own.map(|own| own.address));
-            found.ok_or(format!("`--address {text}=ADDRESS/LENGTH` is needed"))
+            found.ok_or(format!(
+                "the interface address is unknown; import again with `--address \
+                 {text}=ADDRESS/LENGTH`"
+            ))
         };
         let addresses = line.texts().map(address).collect::<Result<Vec<_>, _>>()?;
-        let pair = addresses.try_into().map_err(|_| "two addresses are expected")?;
+        let pair = addresses.try_into().map_err(|_| "expected two addresses")?;
         self.shared.push((line.place.clone(), pair));
         Ok(())
     }
@@ -215,8 +221,8 @@ impl<'s> Importer<'s> {
             let name = names.entry(key).or_insert_with(|| format!("link-{key}"));
             for prefix in own.into_iter().chain([added]) {
                 if *self.links.entry(prefix).or_insert_with(|| name.clone()) != *name {
-                    let advice = "A subnet can be on only one link. Put all subnets of a link in the same \
-                         `network`.";
+                    let advice = "A subnet can be on only one link. Put all subnets that share a \
+                        link in the same shared network (`network`).";
                     self.report.missing(place, "shared-network", advice);
                 }
             }
@@ -236,9 +242,10 @@ impl<'s> Importer<'s> {
         self.options.report_forcing(&mut self.report);
         self.ignore();
         if self.serves_dns && !self.ranges.is_empty() {
-            let advice = "dnsmasq answered DNS queries for its clients. Leasehold is not a DNS server; it \
-                 sends dynamic updates to one: see docs/operate/dns.md.";
-            self.report.changed(config, "DNS names of clients", advice);
+            let advice = "dnsmasq answered DNS queries for its clients. Leasehold is not a DNS \
+                server; it sends dynamic updates to an external DNS server instead. See \
+                docs/operate/dns.md.";
+            self.report.changed(config, "client DNS names", advice);
         }
         self.levels(config);
         self.network.classes = self.tags.classes().collect();

@@ -88,12 +88,12 @@ impl OptionLines {
     /// It has another form.
     pub(super) fn option(&mut self, line: &Line) -> Result<u8, String> {
         let is_code = |text: &str| text.starts_with("option:") || text.parse::<u16>().is_ok();
-        let position = line.texts().position(is_code).ok_or("an option is expected")?;
+        let position = line.texts().position(is_code).ok_or("expected an option name or code")?;
         let code = values::option_code(&line.fields[position].text);
-        let own = code.ok_or("dnsmasq 2.90 has no such option")?;
+        let own = code.ok_or("this option name is not defined in dnsmasq 2.90")?;
         let (mut code, mut inside, mut filter) = (own, Inside::Nothing, Filter::default());
         for text in line.texts().take(position) {
-            let wrong = |_| format!("`{text}` needs a number");
+            let wrong = |_| format!("expected a number in `{text}`");
             match text.split_once(':') {
                 Some(("vendor", class)) => (code, inside) = (43, Inside::Vendor(class.into(), own)),
                 Some(("encap", outer)) => {
@@ -144,7 +144,8 @@ impl OptionLines {
             let is_mixed = has_default || lines.iter().any(|line| !line.is_forced);
             for line in lines.iter().filter(|line| is_mixed && line.is_forced) {
                 let advice = "dnsmasq forced this option only for some clients. Other clients \
-                    may now also receive it without requesting it. Remove `send` to prevent that.";
+                    may now also receive it without requesting it. To send the option only on \
+                    request, remove its `send` key.";
                 report.changed(&line.place, &format!("dhcp-option-force={code}"), advice);
             }
         }

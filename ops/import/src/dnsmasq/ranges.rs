@@ -54,13 +54,13 @@ impl Range {
         let address = |text: &&str| text.parse::<Ipv4Addr>().ok();
         let texts: Vec<&str> = line.texts().collect();
         let start = texts.iter().position(|text| address(text).is_some());
-        let (tags, rest) = texts.split_at(start.ok_or("an address is expected")?);
+        let (tags, rest) = texts.split_at(start.ok_or("expected an address")?);
         let filter = Filter(tags.iter().filter_map(|it| wanted(it)).map(str::to_owned).collect());
         let tag = tags.iter().find(|it| wanted(it).is_none()).map(|it| given(it).to_owned());
         let (first, last) = match (rest.first().and_then(address), rest.get(1).and_then(address)) {
             (Some(first), None) if rest.get(1) == Some(&"static") => (first, None),
             (Some(first), Some(last)) => (first.min(last), Some(first.max(last))),
-            _ => return Err("the last address or `static` is expected".to_owned()),
+            _ => return Err("expected the range's end address or `static`".to_owned()),
         };
         let more: Vec<Ipv4Addr> = rest[2..].iter().map_while(address).collect();
         let time = rest.get(2 + more.len()).filter(|text| !text.is_empty());
@@ -98,20 +98,28 @@ impl Domain {
     pub(super) fn parse(line: &Line, own: &[ServerAddress]) -> Result<Domain, String> {
         let texts: Vec<&str> = line.texts().filter(|text| *text != "local").collect();
         let whole = |prefix: Prefix| prefix.first()..=prefix.last();
-        let addresses = match texts[..] {
-            ["#", ..] | [] => return Err("use the domain from the old server's resolv.conf".into()),
-            [_] => None,
-            [_, text, ref rest @ ..] => Some(match text.parse() {
-                Ok(first) => {
-                    first..=rest.first().and_then(|last| last.parse().ok()).unwrap_or(first)
-                }
-                Err(_) => {
-                    let own = own.iter().find(|own| own.interface.as_deref() == Some(text));
-                    let prefix = Prefix::parse(text).or(own.and_then(|own| own.prefix));
-                    whole(prefix.ok_or(format!("`--address {text}=ADDRESS/LENGTH` is needed"))?)
-                }
-            }),
-        };
+        let addresses =
+            match texts[..] {
+                ["#", ..] | [] => return Err(
+                    "dnsmasq read the domain from the old server's resolv.conf; set the domain \
+                     manually"
+                        .into(),
+                ),
+                [_] => None,
+                [_, text, ref rest @ ..] => Some(match text.parse() {
+                    Ok(first) => {
+                        first..=rest.first().and_then(|last| last.parse().ok()).unwrap_or(first)
+                    }
+                    Err(_) => {
+                        let own = own.iter().find(|own| own.interface.as_deref() == Some(text));
+                        let prefix = Prefix::parse(text).or(own.and_then(|own| own.prefix));
+                        whole(prefix.ok_or(format!(
+                            "the interface address is unknown; import again with `--address \
+                         {text}=ADDRESS/LENGTH`"
+                        ))?)
+                    }
+                }),
+            };
         let name = texts[0].trim_end_matches('.').to_owned();
         Ok(Domain { place: line.place.clone(), name, addresses })
     }

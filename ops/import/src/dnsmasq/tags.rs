@@ -76,7 +76,7 @@ impl Tags {
     /// It has another form.
     pub(super) fn matcher(&mut self, line: &Line) -> Result<(), String> {
         let [tag, first, rest @ ..] = &line.fields[..] else {
-            return Err("a tag and a value are expected".to_owned());
+            return Err("expected a tag and a value".to_owned());
         };
         let text = line.texts().skip(1).collect::<Vec<_>>().join(",");
         let relay = |code| {
@@ -148,7 +148,8 @@ impl Tags {
             report.missing(
                 place,
                 "tag-if",
-                "The condition is too large for one expression. Add a [[class]].",
+                "The condition is too complex for a single expression. Add a [[class]] for these \
+                 clients manually.",
             );
         });
         for (place, filter) in filters.chain(self.rules.iter().map(|it| (&it.0, &it.2))) {
@@ -160,8 +161,9 @@ impl Tags {
                          another link. Add a [[class]] for these clients."
                     }
                     _ => {
-                        "No line sets this tag, so no client has it. If the tag is an interface \
-                         name, import again with `--address INTERFACE=ADDRESS/LENGTH`."
+                        "This tag is never set in the configuration, so it matches no clients. \
+                         If the tag is an interface name, import again with `--address \
+                         INTERFACE=ADDRESS/LENGTH`."
                     }
                 };
                 report.missing(place, &format!("tag:{name}"), advice);
@@ -234,12 +236,12 @@ pub(super) fn by_name(name: &str) -> Condition {
 /// Reads the option and the value of `dhcp-match`.
 fn by_option(option: &str, value: &[Word]) -> Result<Condition, String> {
     if let Some(enterprise) = option.strip_prefix("vi-encap:") {
-        let number: u32 = enterprise.parse().map_err(|_| "an enterprise number is expected")?;
+        let number: u32 = enterprise.parse().map_err(|_| "expected an enterprise number")?;
         let text = value.last().filter(|_| value.len() > 1).map(|field| field.text.clone());
         let field = Field::new(format!("option.124.{number}"), Kind::Any);
         return Ok(contains(field, text.unwrap_or_default().into()));
     }
-    let code = values::option_code(option).ok_or("a name or number of an option is expected")?;
+    let code = values::option_code(option).ok_or("expected an option name or code")?;
     let pattern = match value {
         [only] if !only.is_quoted => values::pattern(&only.text),
         _ => None,

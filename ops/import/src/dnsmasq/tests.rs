@@ -47,10 +47,10 @@ fn what_only_the_old_machine_knew_is_asked_for() {
         import(Texts::new([("dnsmasq.conf", &text[..])]), &[], &[]),
         &[
             "took the netmask from its interface",
-            "Set `routers` in the `options` of this subnet.\n  dnsmasq.conf:6: subnet 10.0.10.0/24\n\n",
+            "Set `routers` in this subnet's `options`.\n  dnsmasq.conf:6: subnet 10.0.10.0/24\n\n",
             "sent its own address as the DNS server",
-            "Without a server in `dhcp-boot`",
-            "0.0.0.0 means the address of the old server.",
+            "`dhcp-boot` did not specify a server",
+            "0.0.0.0 stands for the server's own address.",
             "dnsmasq.conf:19: host laser",
             "dnsmasq.conf:23: tag:eth1",
             "Copy /etc/ethers",
@@ -136,7 +136,7 @@ fn what_cannot_be_read_is_said_with_its_place() {
         let error = import(Texts::new([("dnsmasq.conf", text)]), &[], &[]).expect_err("not valid");
         assert!(error.to_string().starts_with(expected), "{error}");
     };
-    check("\ndhcp-boot=\"a", "dnsmasq.conf:2: a `\"` is never closed");
+    check("\ndhcp-boot=\"a", "dnsmasq.conf:2: missing closing `\"`");
     check("subnet 10.0.0.0 {", "dnsmasq.conf:1: expected `=` after `subnet`");
     check("{ \"Dhcp4\"", "dnsmasq.conf:1: this is not a dnsmasq option");
 }

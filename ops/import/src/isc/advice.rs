@@ -4,22 +4,25 @@ use crate::report::Weight::{self, Changed, Missing, Unneeded};
 
 const MEMBER: &str =
     "Addresses, interfaces and ports are set per server: see `[dhcp]` in member.toml.";
-const FILES: &str =
-    "Leasehold stores its state in `data_dir` of member.toml, and always syncs it to disk.";
-const LOG: &str = "Logging is configured in `[log]` of member.toml, and in the system journal.";
-const FAILOVER: &str = "Leasehold needs no failover declaration. Every server has all leases, and takes over when \
-     another one fails. Join the second server with `leasehold cluster token` and `leasehold \
-     cluster join`.";
-const IPV6: &str = "This statement is for `dhcpd -6`. Pass that configuration with `-6`.";
+const FILES: &str = "Leasehold stores its state in the data directory (`data_dir` in \
+    member.toml) and always syncs writes to disk.";
+const LOG: &str =
+    "Configure logging in the `[log]` section of member.toml and in the systemd journal settings.";
+const FAILOVER: &str = "Leasehold needs no failover declaration. Every server stores all leases \
+    and takes over if another server fails. Join the second server with `leasehold cluster \
+    token` and `leasehold cluster join`.";
+const IPV6: &str =
+    "This is a DHCPv6 statement. Use `-6` to import a `dhcpd -6` configuration file.";
 const OMAPI: &str =
     "The admin API replaces OMAPI. Create a token for each program with `leasehold token new`.";
-const PROGRAM: &str = "Executable statements are not supported. To act on lease events, use `leasehold lease \
-     watch`, `/v1/events` or a `[[hook]]`; to set options by client, use a [[class]].";
-const LDAP: &str = "Hosts and subnets in LDAP are not imported. Add them to the host file, and import that with \
-     `leasehold host import`.";
+const PROGRAM: &str = "Executable statements are not supported. To act on lease events, use \
+    `leasehold lease watch`, `/v1/events` or a `[[hook]]`; to set options for specific clients, \
+    use a [[class]].";
+const LDAP: &str = "Hosts and subnets in LDAP are not imported. Add them to the host file, and \
+    import that file with `leasehold host import`.";
 const DNS: &str = "Leasehold always updates DNS according to RFC 4703, with DHCID records.";
-const OPTION_VERBS: &str =
-    "Options can only be configured as complete values. Set the complete value in `options`.";
+const OPTION_VERBS: &str = "Leasehold does not support `append`, `prepend`, `default` or \
+    `supersede`. Set the option's complete value in `options`.";
 const ALWAYS: &str = "This behavior is always enabled in Leasehold.";
 const NEVER: &str = "Leasehold has no such setting, and does not need it to serve clients.";
 
@@ -28,7 +31,8 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     (
         "adaptive-lease-time-threshold",
         Missing,
-        "Leasehold does not shorten lease times as a pool fills up. Choose a shorter `max`.",
+        "Leasehold does not shorten lease times as a pool fills up. Set a shorter maximum lease \
+         time (`max`) instead.",
     ),
     (
         "always-reply-rfc1048",
@@ -44,7 +48,7 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
         "ddns-hostname",
         Missing,
         "DNS names are taken from the client's request or its host reservation. For clients \
-         without a name, `generated` in `[clients.dns]` derives a name from the address.",
+         without a name, set `generated` in `[clients.dns]` to derive a name from the address.",
     ),
     (
         "ddns-local-address4",
@@ -56,7 +60,8 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     (
         "ddns-rev-domainname",
         Missing,
-        "Reverse records are always in in-addr.arpa. A [[dns.zone]] specifies their server.",
+        "Reverse records are always created under in-addr.arpa. Specify the DNS server for each \
+         reverse zone in a [[dns.zone]].",
     ),
     ("default", Missing, OPTION_VERBS),
     ("define", Missing, PROGRAM),
@@ -72,8 +77,8 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     (
         "do-forward-updates",
         Missing,
-        "Both forward and reverse records are updated. To disable one direction, omit its \
-         [[dns.zone]].",
+        "Both forward and reverse records are updated. To disable forward or reverse updates, \
+         omit the corresponding [[dns.zone]].",
     ),
     ("dont-use-fsync", Unneeded, FILES),
     ("dynamic-bootp-lease-cutoff", Missing, "BOOTP clients keep their addresses permanently."),
@@ -92,8 +97,8 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     (
         "host-identifier",
         Missing,
-        "Hosts cannot have this identifier. Add a [[subnet.reservation]] with `match` for this \
-         client.",
+        "The host file does not support this type of identifier. Add a [[subnet.reservation]] \
+         with a `match` expression for this client.",
     ),
     (
         "infinite-is-reserved",
@@ -103,7 +108,8 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     (
         "interface",
         Unneeded,
-        "Subnets are selected by the addresses of relay agents and interfaces.",
+        "Leasehold selects the subnet based on the address of the relay agent or the receiving \
+         interface.",
     ),
     ("lease-file-name", Unneeded, FILES),
     ("lease-id-format", Unneeded, FILES),
@@ -117,12 +123,14 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     (
         "log-threshold-high",
         Missing,
-        "Alert on `leasehold_free_addresses`. deploy/alerts.yml has a rule for it.",
+        "Monitor pool usage with the `leasehold_free_addresses` metric. deploy/alerts.yml \
+         includes an alert rule for it.",
     ),
     (
         "log-threshold-low",
         Missing,
-        "Alert on `leasehold_free_addresses`. deploy/alerts.yml has a rule for it.",
+        "Monitor pool usage with the `leasehold_free_addresses` metric. deploy/alerts.yml \
+         includes an alert rule for it.",
     ),
     ("max-ack-delay", Unneeded, FILES),
     ("min-secs", Missing, "All servers are active, and clients are load-balanced across them."),
@@ -137,11 +145,12 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     ),
     ("parse-vendor-option", Missing, PROGRAM),
     ("persist-eui-64-leases", Unneeded, IPV6),
-    ("pid-file-name", Unneeded, "Leasehold runs as a systemd service and has no such file."),
+    ("pid-file-name", Unneeded, "Leasehold runs as a systemd service and does not use a PID file."),
     (
         "ping-cltt-secs",
         Unneeded,
-        "With `ping_check`, every address that a client did not have before is probed.",
+        "When `ping_check` is enabled, Leasehold pings every address before offering it, unless \
+         the client already held that address.",
     ),
     ("port", Unneeded, MEMBER),
     ("preferred-lifetime", Missing, IPV6),
@@ -158,15 +167,24 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     ("stash-agent-options", Unneeded, ALWAYS),
     ("subnet6", Missing, IPV6),
     ("supersede", Missing, OPTION_VERBS),
-    ("switch", Missing, "Add a [[when]] for each case."),
+    (
+        "switch",
+        Missing,
+        "`switch` statements are not imported. Add a [[when]] section for each `case`.",
+    ),
     ("unset", Missing, PROGRAM),
     (
         "update-conflict-detection",
         Changed,
-        "Each zone specifies which existing names a client may replace; by default, none. For \
-         `off`, set `take_over = \"all\"` in the [[dns.zone]] of these clients.",
+        "Conflict handling is configured per zone. By default, a client cannot take over an \
+         existing DNS name. To turn conflict detection off, set `take_over = \"all\"` in the \
+         relevant [[dns.zone]].",
     ),
-    ("update-optimization", Unneeded, "DNS is updated when a client starts or changes its name."),
+    (
+        "update-optimization",
+        Unneeded,
+        "DNS is updated when a client starts up or changes its name.",
+    ),
     ("update-static-leases", Unneeded, "Clients with a reserved address also get DNS updates."),
     ("use-eui-64", Unneeded, IPV6),
     (
@@ -177,7 +195,8 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     (
         "use-lease-addr-for-default-route",
         Missing,
-        "Leasehold cannot send a client's own address as its default router. Set `routers`.",
+        "Leasehold cannot send a client's own address as its default router. Set the `routers` \
+         option instead.",
     ),
 ];
 
@@ -211,8 +230,8 @@ pub(super) fn statement(word: &str) -> (Weight, &'static str) {
         None if word.starts_with("ldap-") => (Missing, LDAP),
         None => (
             Missing,
-            "Leasehold has no such statement. docs/reference/configuration.md lists all keys of \
-             network.toml.",
+            "Leasehold has no equivalent for this statement. docs/reference/configuration.md \
+             lists all network.toml keys.",
         ),
     }
 }

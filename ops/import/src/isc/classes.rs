@@ -67,7 +67,8 @@ impl Importer<'_> {
             .partition(|statement| matches!(&statement.word(0)[..], "match" | "spawn" | "lease"));
         for rule in rules {
             if let Err(reason) = self.class_rule(position, rule) {
-                let advice = format!("{reason} Set `match` of this [[class]] manually.");
+                let advice =
+                    format!("{reason} Write the `match` expression for this [[class]] manually.");
                 self.report.missing(&rule.place, &rule.shown(), advice);
                 self.classes[position].condition = Some(Condition::NEVER);
             }
@@ -87,7 +88,7 @@ impl Importer<'_> {
             ("spawn", _) => draft.spawned = Some(reader(2).data()?),
             _ => {
                 let limit = rule.word(2).parse().ok().filter(|limit| *limit > 0);
-                draft.limit = Some(limit.ok_or("This is not a valid limit.")?);
+                draft.limit = Some(limit.ok_or("This is not a valid lease limit.")?);
             }
         }
         Ok(())
@@ -150,8 +151,9 @@ impl Importer<'_> {
             None => among(&subclasses.iter().collect::<Vec<_>>(), &draft.place),
         };
         if groups.is_none() {
-            let advice = "Too many subclasses have their own settings, so all were given the settings of \
-                 the class. Add their clients as hosts.";
+            let advice = "Too many subclasses have their own settings, so all of them were \
+                imported with the parent class's settings. Add host reservations for the clients \
+                that need different settings.";
             self.report.missing(&draft.place, &draft.shown, advice);
         }
         own.unwrap_or(Condition::ALWAYS).and(listed)
@@ -173,8 +175,8 @@ impl Importer<'_> {
         match (key, draft.limit) {
             (Some(key), Some(limit)) => vec![(key, limit.into())],
             _ => {
-                let advice = "Leases are limited by `addresses_per_circuit_id` and \
-                     `addresses_per_remote_id`. Set one of them in the class.";
+                let advice = "This lease limit could not be converted. Set \
+                    `addresses_per_circuit_id` or `addresses_per_remote_id` in the class.";
                 self.report.missing(&draft.place, &draft.shown, advice);
                 Vec::new()
             }

@@ -83,8 +83,9 @@ impl Importer<'_> {
             }
             let keys = &draft.host.keys;
             if roams_by_mac && !has_one_link && keys.iter().all(|key| key.0 == KeyKind::ClientId) {
-                let advice = "On other links, dhcpd also looked for a host with this client's \
-                    hardware address. If there is one, add this `client-id` to it in the host file.";
+                let advice = "On other links, dhcpd also matched this client by MAC address. If \
+                    another host has the client's MAC address, add this `client-id` to that host \
+                    in the host file.";
                 self.report.changed(
                     &draft.host.place,
                     &format!("host {}", draft.host.name),
@@ -132,9 +133,10 @@ impl Importer<'_> {
         for (place, shown) in
             self.hosts_of_classes.iter().filter(|_| self.uses_known || refuses_unknown)
         {
-            let advice = "This class has many clients, so they were imported as hosts, and now \
-                match `known`. To exclude them, add `and not member` with this class to \
-                expressions that use `known`.";
+            let advice = "This class lists many clients, so they were imported as host \
+                reservations and now count as `known`. To exclude them, append `and not member \
+                \"CLASS\"` to each expression that uses `known`, where CLASS is the name of this \
+                class.";
             self.report.changed(place, shown, advice);
         }
         hosts
@@ -211,8 +213,9 @@ impl Importer<'_> {
             && steps.iter().any(|step| resolver.is_composed(&step.1.values))
             && resolver.composes_within_links()
         {
-            let advice = "This host sets part of a vendor option, and gets the other parts regardless of \
-                 its pool or subnet. Check the value in the host file.";
+            let advice = "This host sets only some sub-options of a vendor option. The remaining \
+                sub-options no longer vary by pool or subnet. Check the option's value in the \
+                host file.";
             self.report.changed(&host.place, &shown, advice);
         }
         let outer = blocks.steps(&of_lease);
@@ -229,9 +232,9 @@ impl Importer<'_> {
         let is_open =
             |verdict: &Condition| ![Condition::ALWAYS, Condition::NEVER].contains(verdict);
         if is_open(&denied) || is_open(&allowed) && exceptions.is_some() {
-            let advice = "Whether this host may boot depends on a condition. Put the host in a \
-                [[class]]. Then add a second class with `ignore = true` that matches members of \
-                the first class when they must not boot.";
+            let advice = "This host is allowed to boot only under a condition, which could not \
+                be imported. Put the host in a [[class]]. Then add a second class with `ignore = \
+                true` that matches members of the first class whenever booting should be denied.";
             self.report.missing(&host.place, &shown, advice);
         } else if let Some(exceptions) = exceptions.filter(|_| allowed == Condition::ALWAYS) {
             host.classes.insert(self.exception(&mut exceptions.may_boot, "may-boot", &host.place));
@@ -257,8 +260,9 @@ impl Importer<'_> {
                 parameters.options.insert(HOST_NAME, OptionSetting::NEVER);
             }
             (Some(sent), Some(name)) if sent.split('.').next() != name.split('.').next() => {
-                let advice = "A host has one name for both option 12 and DNS. The name from option 12 was \
-                     used. Change `hostname` in the host file if you prefer the other one.";
+                let advice = "Leasehold uses the same host name for both option 12 and DNS. The \
+                    name from option 12 was used. Change `hostname` in the host file if you \
+                    prefer the DDNS name.";
                 self.report.changed(&host.place, &format!("ddns-hostname \"{name}\""), advice);
             }
             _ => {}
@@ -287,9 +291,9 @@ impl Importer<'_> {
             if first.is_some_and(|first| first != own)
                 || pools.iter().any(|pool| of(*block, *pool) != *own)
             {
-                let advice = "The subnets or pools of this link deny different clients, and dhcpd checked \
-                     that after choosing an address. Use `classes` in each pool to restrict who \
-                     gets its addresses.";
+                let advice = "The subnets or pools on this link have different `deny` rules, \
+                    which dhcpd evaluated after choosing an address. Set `classes` in each pool \
+                    to restrict which clients can use it.";
                 self.report.changed(&subnet.place, &format!("subnet {}", subnet.prefix), advice);
             }
         }

@@ -134,7 +134,8 @@ impl Importer<'_> {
         let limits = first.zip(last);
         self.report_names(statement);
         if limits.is_none() {
-            let advice = "This is not a valid range of addresses. Add it to `pools` of the subnet.";
+            let advice =
+                "This is not a valid address range. Add the correct range to the subnet's `pools`.";
             self.report.missing(&statement.place, &statement.shown(), advice);
         }
         // dhcpd accepts them in any order.
@@ -147,9 +148,10 @@ impl Importer<'_> {
         let first = around.network.as_ref().map(|(_, first)| *first).or(around.subnet);
         let subnets = first.map_or(&[][..], |first| &self.subnet_blocks[first..]);
         if subnets.iter().flat_map(|(_, pools)| pools).position(Option::is_none) > Some(0) {
-            let advice = "Because of a bug, dhcpd added this range to the last `pool` before the first \
-                 range outside any pool. It is now open to all clients, as written. If clients \
-                 rely on that pool, copy its [[subnet.pool]] for this range.";
+            let advice = "This range is declared outside any pool, but a dhcpd bug added it to \
+                an earlier `pool` (the one just before the link's first standalone range). The \
+                range is now open to all clients. If clients rely on that pool's settings, copy \
+                its [[subnet.pool]] section for this range.";
             self.report.changed(&statement.place, &statement.shown(), advice);
         }
     }
@@ -167,8 +169,8 @@ impl Importer<'_> {
         let of_network = around.network.as_ref().map_or(0, |(_, first)| *first)..subnets.len();
         let mut candidates = around.subnet.into_iter().chain(of_network);
         let Some(position) = candidates.find(|at| subnets[*at].prefix.contains(first)) else {
-            let advice = "No earlier subnet contains these addresses. Add the range to the `pools` of a \
-                 subnet.";
+            let advice = "This range is not inside any subnet declared before it. Add the range \
+                to `pools` in the correct subnet.";
             self.report.missing(&statement.place, &statement.shown(), advice);
             return;
         };
@@ -194,8 +196,8 @@ impl Importer<'_> {
                 "authenticated" => Some(Condition::NEVER),
                 "dynamic" if is_allowed => Some(Condition::bootp()),
                 "dynamic" => {
-                    let advice =
-                        "BOOTP clients get addresses from pools only with `bootp = \"automatic\"`.";
+                    let advice = "BOOTP clients get addresses from pools only if `bootp = \
+                        \"automatic\"` is set.";
                     self.report.unneeded(&permit.place, &permit.shown(), advice);
                     continue;
                 }

@@ -83,8 +83,8 @@ impl Importer<'_> {
             is_used
         });
         if let Some((place, shown)) = updates.filter(|_| dns.zones.is_empty()) {
-            let advice =
-                "No zone could be imported. Add a [[dns.zone]] with the server of each zone.";
+            let advice = "No zone could be imported. Add a [[dns.zone]] for each zone and \
+                specify its DNS server.";
             self.report.missing(&place, &shown, advice);
         }
     }

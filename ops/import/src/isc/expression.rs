@@ -78,7 +78,7 @@ impl Truth {
         let questions = self.holds.size().1.max(self.has_result.size().1);
         match questions <= EXPRESSION_QUESTIONS_MAX {
             true => Ok(self),
-            false => Err("The condition is too large for one expression.".to_owned()),
+            false => Err("The condition is too complex for a single expression.".to_owned()),
         }
     }
 }
@@ -329,7 +329,7 @@ impl<'t> ExpressionReader<'t> {
             return Err("The expression ends unexpectedly.".to_owned());
         };
         self.tokens = rest;
-        name.name().map(|name| name.into_owned()).ok_or_else(|| "A name is missing.".to_owned())
+        name.name().map(|name| name.into_owned()).ok_or_else(|| "Expected a name.".to_owned())
     }
 
     fn takes_word(&mut self, word: &str) -> bool {
@@ -376,7 +376,7 @@ impl Data {
             Data::Cased { inner, is_upper } => {
                 Data::Cased { inner: Box::new(inner.slice(start, len)), is_upper: *is_upper }
             }
-            _ => Data::Unknown("substring of a value that is not an option".to_owned()),
+            _ => Data::Unknown("substring() on a non-option value".to_owned()),
         }
     }
 
@@ -412,7 +412,7 @@ impl Data {
         let octets = || {
             let octets = values.iter().map(Data::octets).collect::<Option<Vec<_>>>();
             octets.ok_or_else(|| {
-                "Leasehold expressions compare fields with constants only.".to_owned()
+                "Leasehold expressions can only compare a field with a constant.".to_owned()
             })
         };
         match self {
@@ -421,7 +421,9 @@ impl Data {
             Data::Cased { inner, is_upper } => {
                 let Data::Part(part) = &**inner else {
                     return Err(
-                        "Leasehold expressions can ignore case only for options.".to_owned()
+                        "Leasehold expressions support case-insensitive comparison only for \
+                         option values."
+                            .to_owned(),
                     );
                 };
                 let is_other_case =
@@ -435,7 +437,9 @@ impl Data {
                 (Data::Part(part), [value]) if value.len() == *len => {
                     Ok(Condition::Is(part.clone(), Relation::EndsWith, vec![value.clone()]))
                 }
-                _ => Err("Write this comparison with `ends-with`.".to_owned()),
+                _ => Err("This `suffix` comparison cannot be converted; rewrite it using \
+                         `ends-with`."
+                    .to_owned()),
             },
             Data::Number(inner, len) => {
                 let number = |value: &Data| match value {
@@ -446,7 +450,7 @@ impl Data {
                     _ => None,
                 };
                 let numbers: Option<Vec<_>> = values.iter().map(number).collect();
-                let numbers = numbers.ok_or_else(|| "A number is missing.".to_owned())?;
+                let numbers = numbers.ok_or_else(|| "Expected a number.".to_owned())?;
                 inner.among(&numbers.into_iter().map(Data::Text).collect::<Vec<_>>())
             }
             Data::Ascii { radix, separator, inner } => {
@@ -469,7 +473,7 @@ impl Data {
                 Ok(Condition::any(any))
             }
             Data::Unknown(name) => Err(format!("Leasehold expressions do not support `{name}`.")),
-            _ => Err("Leasehold expressions compare fields with constants only.".to_owned()),
+            _ => Err("Leasehold expressions can only compare a field with a constant.".to_owned()),
         }
     }
 

@@ -101,7 +101,10 @@ impl ConfigFiles {
     ) -> Result<(), ImportError> {
         if let Some(path) = included(&statement) {
             if let Some(Err(error)) = self.0.get(&path) {
-                let advice = format!("Cannot read this file ({error}). Copy it and import again.");
+                let advice = format!(
+                    "Cannot read this file ({error}). Copy it from the old server and import \
+                     again."
+                );
                 report.missing(&statement.place, &statement.source, advice);
             }
             statements.append(&mut self.expand(&path, report, depth + 1, count)?);

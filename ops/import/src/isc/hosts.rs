@@ -92,8 +92,8 @@ impl Importer<'_> {
                 host.keys.insert((KeyKind::Mac, octets));
             }
             None => {
-                let advice = "Only Ethernet addresses can identify a host. Use this client's client \
-                     identifier.";
+                let advice = "Only Ethernet hardware addresses are supported in host \
+                    reservations. Identify this host by its client identifier instead.";
                 self.report.missing(&part.place, &part.shown(), advice);
             }
         }

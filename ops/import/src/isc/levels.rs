@@ -13,8 +13,8 @@ use crate::parameters::Parameters;
 use crate::report::{FileLine, ImportReport};
 use std::collections::{BTreeMap, BTreeSet};
 
-const TOO_MANY_CASES: &str = "This option has too many values for different clients. Set the complete value in each \
-     [[class]] that needs it.";
+const TOO_MANY_CASES: &str = "This option has too many client-dependent values to import. Set \
+    the complete value in each [[class]] that needs it.";
 
 /// What all levels are resolved with.
 pub(super) struct Resolver<'i> {
@@ -72,8 +72,8 @@ impl<'i> Resolver<'i> {
         if chain.iter().any(|at| self.is_partial(*at) && !self.blocks.0[*at].steps.is_empty()) {
             let advice = "dhcpd gave these clients the options of the enclosing subnet or pool, \
                 even if their address was in another subnet or pool on that link. They now \
-                receive the options of the subnet and pool that contain their address. Set the \
-                options that they need in the class or the host.";
+                receive the options of the subnet and pool that contain their address. Set any \
+                other options that they need in the class or host reservation.";
             report.changed(place, shown, advice);
         }
         let around =

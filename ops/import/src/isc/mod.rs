@@ -185,8 +185,8 @@ impl<'s> Importer<'s> {
     /// Adds a definition, or reports why it is not needed.
     fn define(&mut self, definition: Definition, place: &FileLine, shown: &str) {
         if !self.network.definitions.add(definition) {
-            let advice =
-                "This option is predefined in Leasehold, or its values are set by option code.";
+            let advice = "This definition is not needed: either the option is predefined in \
+                Leasehold, or the imported configuration refers to it by its numeric code.";
             self.report.unneeded(place, shown, advice);
         }
     }
@@ -235,8 +235,9 @@ impl<'s> Importer<'s> {
         let longest = self.all_steps().filter_map(|step| step.values.parameters.lease.max);
         let lowest = longest.fold(MAX_SECONDS, u32::min);
         for (place, _) in self.minimums.iter().filter(|(_, seconds)| *seconds > lowest) {
-            let advice = "For some clients, the maximum lease time may be below this minimum. They now get \
-                 the maximum. Raise `max` for them if they need more.";
+            let advice = "For some clients, the maximum lease time may be below this minimum. In \
+                that case, the maximum now takes precedence. Raise `max` if those clients need \
+                longer leases.";
             self.report.changed(place, "min-lease-time", advice);
         }
     }
@@ -260,7 +261,7 @@ impl<'s> Importer<'s> {
                 _ => self.report.unneeded(
                     &place,
                     &shown,
-                    "Values of this option space are imported as raw octets.",
+                    "Values in this option space are imported as raw octets.",
                 ),
             }
         }

@@ -122,7 +122,10 @@ impl OptionNames {
         &mut self,
         statement: &Statement<'_>,
     ) -> Result<(String, KnownOption), String> {
-        let wrong = || "This definition cannot be read. Add an [[option_definition]].".to_owned();
+        let wrong = || {
+            "This option definition cannot be parsed. Add an [[option_definition]] manually."
+                .to_owned()
+        };
         let word = statement.word(1);
         let (space, name) = word.split_once('.').unwrap_or((DHCP, &word));
         let code: u32 = statement.word(3).parse().map_err(|_| wrong())?;

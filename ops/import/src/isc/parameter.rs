@@ -72,7 +72,7 @@ impl Importer<'_> {
             "next-server" => {
                 let name = statement.name(1).unwrap_or_default();
                 let address = self.addresses(&name).first().copied();
-                let unknown = || format!("Cannot resolve `{name}`. Enter the address.");
+                let unknown = || format!("Cannot resolve `{name}`. Specify an IP address instead.");
                 scope.parameters.boot.next_server = Some(address.ok_or_else(unknown)?);
             }
             "vendor-option-space" => {
@@ -150,7 +150,7 @@ impl Importer<'_> {
                 client_rules(scope, level)?.set_client("name_suffix", name.trim_end_matches('.'));
             }
             "ddns-rev-domainname" if text(statement, 255)?.trim_matches('.') == "in-addr.arpa" => {
-                let advice = "Reverse records are always in this domain.";
+                let advice = "Reverse records are always created under in-addr.arpa.";
                 self.report.unneeded(&statement.place, &statement.shown(), advice);
             }
             "ddns-ttl" => {
@@ -232,9 +232,11 @@ impl Importer<'_> {
             DHCP => {
                 standard_option(known.code.try_into().map_err(|_| unknown())?, octets, scope, level)
             }
-            AGENT => Err("Option 82 is added by relay agents. Hosts can be identified by its \
-                     sub-options."
-                .to_owned()),
+            AGENT => {
+                Err("Option 82 is added by relay agents and cannot be set on the server. Host \
+                     reservations can match on its sub-options."
+                    .to_owned())
+            }
             space => {
                 scope.in_spaces.insert((space.to_owned(), known.code), octets);
                 self.in_spaces.push((space.to_owned(), statement.place.clone(), statement.shown()));
@@ -261,7 +263,7 @@ impl Importer<'_> {
             // dhcpd accepts texts and octets for every option with sub-options.
             if let (Some(_), [Given::Word(word)]) = (&known.encapsulates, &given[..]) {
                 return hexadecimal(word)
-                    .ok_or_else(|| "This is not a sequence of octets.".to_owned());
+                    .ok_or_else(|| "The value is not a valid hexadecimal string.".to_owned());
             }
             return known.value_type.encode(&given, &mut self.sources).map_err(|reason| {
                 format!("This value cannot be carried over: {reason}. Set it in `options`.")
@@ -270,7 +272,9 @@ impl Importer<'_> {
         let reader = ExpressionReader::new(value, &self.names, &self.network.definitions);
         let constant = reader.data().ok().and_then(|data| data.octets());
         constant.ok_or_else(|| {
-            "The value depends on the client. Add a [[class]] for each value.".to_owned()
+            "This value is computed from an expression, which cannot be imported. Add a \
+             [[class]] for each possible value."
+                .to_owned()
         })
     }
 
@@ -339,8 +343,8 @@ fn client_rules(
     match level.has_subnets() {
         true => Ok(&mut scope.parameters),
         false => Err(
-            "This setting is not available for pools, classes, hosts or conditions. If it suits \
-             all clients of the subnet, set it in the subnet's `clients`."
+            "This setting is not available for pools, classes, hosts or conditions. To apply it \
+             to the whole subnet, set it in the subnet's `clients` section."
                 .into(),
         ),
     }
@@ -363,7 +367,9 @@ pub(super) fn seconds(statement: &Statement<'_>) -> Result<u32, String> {
         if word == "-1" || word == "infinite" { Some(u32::MAX) } else { word.parse().ok() };
     let number = number.filter(|_| statement.tokens.len() == 2);
     number.ok_or_else(|| {
-        "The number depends on the client. Add a [[class]] for each value.".to_owned()
+        "This value is computed from an expression, which cannot be imported. Add a [[class]] \
+         for each possible value."
+            .to_owned()
     })
 }
 
@@ -371,7 +377,9 @@ fn flag(statement: &Statement<'_>) -> Result<bool, String> {
     match &statement.word(1)[..] {
         "true" | "on" | "" => Ok(true),
         "false" | "off" => Ok(false),
-        _ => Err("The value depends on the client, which is not supported here.".to_owned()),
+        _ => Err("Only a constant `true` or `false` can be imported for this setting, not an \
+                 expression."
+            .to_owned()),
     }
 }
 
@@ -381,12 +389,16 @@ fn text(statement: &Statement<'_>, len_max: usize) -> Result<String, String> {
         [_, Token::Text(text)] | [_, Token::Sign('='), Token::Text(text)] => &text[..],
         [_, Token::Word(word)] => word.as_bytes(),
         _ => {
-            return Err("The value depends on the client. Add a [[class]] for each value.".into());
+            return Err(
+                "This value is computed from an expression, which cannot be imported. Add a \
+                 [[class]] for each possible value."
+                    .into(),
+            );
         }
     };
     let text = String::from_utf8_lossy(text).into_owned();
     match text.len() <= len_max && !text.contains('\0') {
         true => Ok(text),
-        false => Err(format!("The text has more than {len_max} octets.")),
+        false => Err(format!("The string is longer than {len_max} bytes.")),
     }
 }

@@ -95,7 +95,7 @@ impl<'t> StatementReader<'t> {
         match self.find(0)? {
             Found::Statement(statement) => Ok(Some(statement)),
             Found::EndOfFile => Ok(None),
-            Found::EndOfBlock => Err(self.error("there is a `}` without a `{`")),
+            Found::EndOfBlock => Err(self.error("found `}` without a matching `{`")),
         }
     }
 
@@ -119,7 +119,7 @@ impl<'t> StatementReader<'t> {
 
     fn find(&mut self, depth: usize) -> Result<Found<'t>, ImportError> {
         if depth > DEPTH_MAX {
-            return Err(self.error(&format!("blocks are nested deeper than {DEPTH_MAX}")));
+            return Err(self.error(&format!("blocks are nested more than {DEPTH_MAX} levels deep")));
         }
         let mut tokens: Vec<Token<'t>> = Vec::new();
         let (mut place, mut start, mut end) = (self.place(), 0, 0);
@@ -130,7 +130,10 @@ impl<'t> StatementReader<'t> {
             let Some(token) = self.lexer.next() else {
                 return match tokens.is_empty() {
                     true => Ok(Found::EndOfFile),
-                    false => Err(self.error("the file ends within a statement; is a `;` missing?")),
+                    false => {
+                        Err(self
+                            .error("the file ends in the middle of a statement; is a `;` missing?"))
+                    }
                 };
             };
             let is_record =
@@ -172,7 +175,7 @@ impl<'t> StatementReader<'t> {
                 Found::Statement(statement) => statements.push(statement),
                 Found::EndOfBlock => return Ok(statements),
                 Found::EndOfFile => {
-                    let reason = "the `}` of this block is missing".to_owned();
+                    let reason = "this block has no closing `}`".to_owned();
                     return Err(ImportError::Syntax { place: opened, reason });
                 }
             }

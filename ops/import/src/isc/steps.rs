@@ -79,8 +79,8 @@ impl Importer<'_> {
                 // Without it, the later branches would count for too many clients.
                 Err(reason) => {
                     let advice = format!(
-                        "{reason} Add a [[when]] for these clients, with the settings of the \
-                         block."
+                        "{reason} Add a [[when]] section that applies this block's settings to \
+                         the intended clients."
                     );
                     for left in &statements[position..] {
                         self.report.missing(&left.place, &left.shown(), &advice[..]);

@@ -297,7 +297,7 @@ fn hosts_of_one_client_are_told_apart_by_subnet() {
             "{\"name\":\"other\",\"subnet\":\"10.2.0.0/16\"",
             "{\"name\":\"anywhere\",\"mac\"",
             "!\"name\":\"again\"",
-            "anywhere (dhcpd.conf:1) is for the same client.",
+            "anywhere (dhcpd.conf:1) is a reservation for the same client.",
         ],
     );
 }
@@ -406,11 +406,11 @@ fn what_cannot_be_read_is_said_with_its_place() {
         let error = import(text).expect_err("not valid").to_string();
         assert!(error.starts_with(expected), "{error}");
     };
-    check("subnet 10.0.0.0 {\n\n  range 1;", "dhcpd.conf:1: the `}` of this block is missing");
-    check("\noption a b", "dhcpd.conf:2: the file ends within a statement");
-    check("}", "dhcpd.conf:1: there is a `}` without a `{`");
+    check("subnet 10.0.0.0 {\n\n  range 1;", "dhcpd.conf:1: this block has no closing `}`");
+    check("\noption a b", "dhcpd.conf:2: the file ends in the middle of a statement");
+    check("}", "dhcpd.conf:1: found `}` without a matching `{`");
     check("a { b }", "dhcpd.conf:1: a `;` is missing before this `}`");
-    check(&"a {".repeat(100), "dhcpd.conf:1: blocks are nested deeper than 64");
+    check(&"a {".repeat(100), "dhcpd.conf:1: blocks are nested more than 64 levels deep");
     check("include \"dhcpd.conf\";", "dhcpd.conf: too many includes");
     let missing = import("include \"other.conf\";").expect("the rest counts");
     assert_eq!(missing.report.count(Weight::Missing), 1);

@@ -3,21 +3,22 @@
 use crate::report::Weight::{self, Changed, Missing, Unneeded};
 
 const MEMBER: &str = "Addresses and interfaces are set per server: see `[dhcp]` in member.toml.";
-const STORAGE: &str = "Leasehold stores its state in `data_dir` of member.toml, and replicates it.";
-const HOSTS: &str = "Hosts in a database are not imported. Export them to a CSV file with the columns of the host \
-     file, and use `leasehold host import`.";
+const STORAGE: &str = "Leasehold stores its state in the data directory (`data_dir` in \
+    member.toml) and replicates it to the other servers.";
+const HOSTS: &str = "Hosts in a database are not imported. Export them to a CSV file with the \
+    same columns as the host file, and use `leasehold host import`.";
 const CONTROL: &str = "The admin API replaces the control channel. Create a token for each program with `leasehold \
      token new`.";
-const TUNING: &str = "Leasehold does this automatically.";
-const LOG: &str = "Logging is configured in `[log]` of member.toml.";
+const TUNING: &str = "Leasehold handles this automatically, so the setting is not needed.";
+const LOG: &str = "Logging is configured in the `[log]` section of member.toml.";
 const OVER_IPV6: &str = "DHCPv4 over DHCPv6 (RFC 7341) is not supported.";
 const CACHE: &str = "Leasehold stores every renewal efficiently, and needs no lease cache.";
-const COMMENT: &str = "Only comments of networks, subnets, classes and reservations are carried \
-    over.";
-const ORDER: &str = "Hosts are matched by client identifier, hardware address, circuit-id, remote-id, \
-     subscriber-id and relay-id, in this order.";
+const COMMENT: &str =
+    "Only comments on shared networks, subnets, classes and reservations are carried over.";
+const ORDER: &str = "Hosts are matched by client identifier, hardware address, circuit-id, \
+    remote-id, subscriber-id and relay-id, in that order.";
 
-const UPDATES: &str = "The servers send DNS updates themselves.";
+const UPDATES: &str = "Leasehold sends DNS updates directly, without a separate DDNS daemon.";
 
 /// Keys at any level.
 const KEYS: &[(&str, Weight, &str)] = &[
@@ -25,8 +26,8 @@ const KEYS: &[(&str, Weight, &str)] = &[
     (
         "hostname-char-replacement",
         Changed,
-        "Characters that are invalid in DNS names become `-`. With `replacement = \"\"` they are \
-         dropped.",
+        "Characters that are invalid in DNS names are replaced with `-`. To drop them instead, \
+         set `replacement = \"\"`.",
     ),
     ("dns-server-timeout", Unneeded, UPDATES),
     ("ip-address", Unneeded, UPDATES),
@@ -44,7 +45,8 @@ const KEYS: &[(&str, Weight, &str)] = &[
     (
         "adaptive-lease-time-threshold",
         Missing,
-        "Leasehold does not shorten lease times as a pool fills up. Choose a shorter `max`.",
+        "Leasehold does not shorten lease times as a pool fills up. Set a shorter maximum lease \
+         time (`max`) instead.",
     ),
     ("cache-max-age", Unneeded, CACHE),
     ("cache-threshold", Unneeded, CACHE),
@@ -62,7 +64,7 @@ const KEYS: &[(&str, Weight, &str)] = &[
     (
         "early-global-reservations-lookup",
         Unneeded,
-        "Hosts are always looked up first, before classes.",
+        "Host reservations are always looked up before classes are evaluated.",
     ),
     ("echo-client-id", Unneeded, "This behavior is always enabled in Leasehold."),
     ("expired-leases-processing", Unneeded, TUNING),
@@ -73,7 +75,8 @@ const KEYS: &[(&str, Weight, &str)] = &[
     (
         "interface",
         Unneeded,
-        "Subnets are selected by the addresses of relay agents and interfaces.",
+        "Leasehold selects the subnet based on the address of the relay agent or the receiving \
+         interface.",
     ),
     ("interfaces-config", Changed, MEMBER),
     (
@@ -86,7 +89,11 @@ const KEYS: &[(&str, Weight, &str)] = &[
     ("metadata", Unneeded, COMMENT),
     ("multi-threading", Unneeded, TUNING),
     ("offer-lifetime", Unneeded, TUNING),
-    ("option-def", Missing, "This definition cannot be read. Add an [[option_definition]]."),
+    (
+        "option-def",
+        Missing,
+        "This option definition cannot be parsed. Add an [[option_definition]] manually.",
+    ),
     ("parked-packet-limit", Unneeded, TUNING),
     ("pool-id", Unneeded, "Pools are identified by their ranges."),
     ("reservations-out-of-pool", Unneeded, "A reserved address may be inside or outside a pool."),
@@ -95,15 +102,15 @@ const KEYS: &[(&str, Weight, &str)] = &[
     (
         "relay-supplied-options",
         Changed,
-        "Options supplied by relay agents (RFC 6422) are not passed on. Check that no client \
-         needs them.",
+        "Options supplied by relay agents (RFC 6422) are not forwarded to clients. Check that no \
+         client needs them.",
     ),
     ("pd-allocator", Unneeded, TUNING),
     ("reservations-lookup-first", Unneeded, TUNING),
     ("server-tag", Unneeded, TUNING),
     ("stash-agent-options", Unneeded, "This behavior is always enabled in Leasehold."),
-    ("statistic-default-sample-age", Unneeded, "Metrics are at `/metrics`."),
-    ("statistic-default-sample-count", Unneeded, "Metrics are at `/metrics`."),
+    ("statistic-default-sample-age", Unneeded, "Metrics are available at `/metrics`."),
+    ("statistic-default-sample-count", Unneeded, "Metrics are available at `/metrics`."),
     ("store-extended-info", Unneeded, "Leasehold always stores the relay agent information."),
     (
         "template-test",
@@ -114,16 +121,18 @@ const KEYS: &[(&str, Weight, &str)] = &[
     ("user-context", Unneeded, COMMENT),
 ];
 
-const DATABASE: &str = "Leasehold needs no external database. Its members replicate all data.";
-const RULES: &str = "Add a [[class]] with an expression (docs/reference/classes.md).";
+const DATABASE: &str =
+    "Leasehold needs no external database. All data is replicated within the cluster.";
+const RULES: &str =
+    "Add a [[class]] with a `match` expression instead (see docs/reference/classes.md).";
 
 /// Hook libraries by a part of their file names.
 const HOOKS: &[(&str, Weight, &str)] = &[
     (
         "libdhcp_ha",
         Unneeded,
-        "Every Leasehold server has all leases, and takes over when another one fails. Join the \
-         second server with `leasehold cluster token` and `leasehold cluster join`.",
+        "Every Leasehold server stores all leases and takes over if another server fails. Join \
+         the second server with `leasehold cluster token` and `leasehold cluster join`.",
     ),
     ("libdhcp_lease_cmds", Unneeded, "Use `leasehold lease` and `/v1/leases`."),
     ("libdhcp_host_cmds", Unneeded, "Use `leasehold host` and `/v1/hosts`."),
@@ -134,17 +143,21 @@ const HOOKS: &[(&str, Weight, &str)] = &[
     (
         "libdhcp_legal_log",
         Unneeded,
-        "`leasehold lease history` shows who had an address, for the period set in `[history] \
-         keep`.",
+        "Use `leasehold lease history` to see which client held an address. The retention period \
+         is set by `keep` in `[history]`.",
     ),
     ("libdhcp_flex_option", Missing, RULES),
     ("libdhcp_run_script", Missing, "Use `leasehold lease watch`, `/v1/events` or a `[[hook]]`."),
-    ("libdhcp_user_chk", Missing, "Add these clients to the host file, with classes or `blocked`."),
+    (
+        "libdhcp_user_chk",
+        Missing,
+        "Add these clients to the host file, and assign them to classes or mark them as `blocked`.",
+    ),
     ("libdhcp_radius", Missing, "RADIUS is not supported. Add the clients to the host file."),
     ("libdhcp_host_cache", Unneeded, DATABASE),
     ("libdhcp_mysql", Unneeded, DATABASE),
     ("libdhcp_pgsql", Unneeded, DATABASE),
-    ("libdhcp_perfmon", Unneeded, "Metrics are at `/metrics`."),
+    ("libdhcp_perfmon", Unneeded, "Metrics are available at `/metrics`."),
     ("libdhcp_rbac", Unneeded, "API tokens have roles: see `leasehold token new`."),
     (
         "libdhcp_ddns_tuning",
@@ -156,7 +169,8 @@ const HOOKS: &[(&str, Weight, &str)] = &[
     (
         "libdhcp_limits",
         Missing,
-        "Set `addresses` in a [[class]], and `rates` in a subnet's `clients`.",
+        "To limit the number of leases, set `addresses` in a [[class]]. To limit request rates, \
+         set `rates` in a subnet's `clients` section.",
     ),
     ("libdhcp_ping_check", Missing, "Set `ping_check` in `[clients]`."),
 ];
@@ -164,8 +178,11 @@ const HOOKS: &[(&str, Weight, &str)] = &[
 /// Returns the weight and the advice for a key.
 pub(super) fn key(key: &str) -> (Weight, &'static str) {
     let own = KEYS.iter().find(|(known, ..)| *known == key);
-    let unknown =
-        (Missing, "network.toml has no such key. docs/reference/configuration.md lists all keys.");
+    let unknown = (
+        Missing,
+        "network.toml has no equivalent for this key. docs/reference/configuration.md lists \
+             all keys.",
+    );
     own.map_or(unknown, |(_, weight, advice)| (*weight, advice))
 }
 

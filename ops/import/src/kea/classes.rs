@@ -70,8 +70,13 @@ impl Importer<'_> {
             let mut parameters =
                 self.parameters(&mut section, &Inherited::default(), Level::Class).parameters;
             if is_limited && std::mem::take(&mut parameters.lease) != LeaseTimes::default() {
-                let advice = "Kea evaluates this class after it has chosen the lease time.";
-                self.report.unneeded(&section.place, &format!("the lifetime of {name}"), advice);
+                let advice = "Kea evaluated this class only after choosing the lease time, so \
+                    the class's lease time had no effect.";
+                self.report.unneeded(
+                    &section.place,
+                    &format!("lease time for class {name}"),
+                    advice,
+                );
             }
             let rules = if name == "DROP" { vec![("ignore", true.into())] } else { Vec::new() };
             classes.push((
@@ -130,8 +135,9 @@ impl Importer<'_> {
             let found = names.iter().filter_map(|name| positions.get(&name[..]));
             if !found.filter(|(_, turn)| matches!(turn, Turn::Requested | Turn::OfHost)).is_sorted()
             {
-                let advice = "If two of these classes set the same value, the first one in network.toml \
-                     now takes precedence, not the first one in this list.";
+                let advice = "If two of these classes set the same option or parameter, \
+                    precedence now follows their order in network.toml, not their order in this \
+                    list.";
                 self.report.changed(place, &names.join(", "), advice);
             }
         }
@@ -154,7 +160,8 @@ impl Importer<'_> {
         let read = read.and_then(|condition| condition.text().map(|_| condition));
         read.unwrap_or_else(|reason| {
             let advice = format!(
-                "{reason} Set `match` of this [[class]] manually. Until then the class is empty."
+                "{reason} Write the `match` expression for this [[class]] manually. Until you \
+                 do, the class is empty."
             );
             self.report.missing(&node.place, &format!("{name}: {text}"), advice);
             Condition::Nobody

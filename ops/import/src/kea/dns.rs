@@ -62,7 +62,7 @@ impl Importer<'_> {
         let place = zone.place.clone();
         zone.finish(&mut self.report);
         if servers.is_empty() || name.is_empty() {
-            let advice = "The zone has no server. Add this [[dns.zone]] manually.";
+            let advice = "The zone has no DNS server. Add this [[dns.zone]] manually.";
             self.report.missing(&place, &format!("the zone {name}"), advice);
         } else {
             self.network.dns.zones.push(DnsZone { name, servers, key, place });
@@ -85,7 +85,8 @@ impl Importer<'_> {
             Some(place) if dns.zones.is_empty() => self.report.missing(
                 &place,
                 "\"enable-updates\": true",
-                "Keys and zones are in kea-dhcp-ddns.conf. Pass that file to the command as well.",
+                "Keys and zones are in kea-dhcp-ddns.conf. Pass that file to the import command \
+                 as well.",
             ),
             None if !dns.zones.is_empty() => {
                 for zone in dns.zones.drain(..) {

@@ -69,11 +69,7 @@ impl<'t> ExpressionReader<'t> {
     /// Our language has no equivalent. The text has the reason.
     pub(super) fn data(mut self) -> Answer<Data> {
         let data = self.operand()?;
-        if self.rest.trim().is_empty() {
-            Ok(data)
-        } else {
-            Err("This is not a single value.".into())
-        }
+        if self.rest.trim().is_empty() { Ok(data) } else { Err("Expected a single value.".into()) }
     }
 
     fn any(&mut self) -> Answer<Condition> {
@@ -133,10 +129,11 @@ impl<'t> ExpressionReader<'t> {
             (Data::Hexadecimal(part, separator), Data::Constant(text))
             | (Data::Constant(text), Data::Hexadecimal(part, separator)) => {
                 let text = String::from_utf8_lossy(&text).replace(&separator, "");
-                let octets = hexadecimal(&text).ok_or("This is not a sequence of octets.")?;
+                let octets =
+                    hexadecimal(&text).ok_or("The value is not a valid hexadecimal string.")?;
                 Ok(part.among(vec![octets]))
             }
-            _ => Err("Leasehold expressions compare fields with constants only.".to_owned()),
+            _ => Err("Leasehold expressions can only compare a field with a constant.".to_owned()),
         }
     }
 
@@ -180,13 +177,14 @@ impl<'t> ExpressionReader<'t> {
             let is_first_text = self.is_ipv6 && (self.takes(".data[0]") || self.takes(".data"));
             if is_first_text && self.takes("[") {
                 return Err(
-                    "Only the first string of a vendor class has a fixed position.".to_owned()
+                    "Only the first data item in a vendor class option can be matched by position."
+                        .to_owned(),
                 );
             }
             if is_first_text || self.takes(".hex") || self.takes(".text") {
                 return Ok(Data::Part(field.whole()));
             }
-            return Err("Leasehold expressions read whole options only.".to_owned());
+            return Err("Only the `.hex` or `.text` value of an option can be imported.".to_owned());
         }
         if self.takes("substring(") {
             let inner = self.operand()?;
@@ -206,7 +204,10 @@ impl<'t> ExpressionReader<'t> {
             self.need(")")?;
             return match inner {
                 Data::Part(part) => Ok(Data::Part(part.slice(start, len))),
-                _ => Err("Leasehold expressions take substrings of fields only.".to_owned()),
+                _ => {
+                    Err("Leasehold expressions support `substring` only on message fields."
+                        .to_owned())
+                }
             };
         }
         if self.takes("hexstring(") {
@@ -216,7 +217,8 @@ impl<'t> ExpressionReader<'t> {
             self.need(")")?;
             return match inner {
                 Data::Part(part) => Ok(Data::Hexadecimal(part, separator)),
-                _ => Err("Leasehold expressions support only a message field here.".to_owned()),
+                _ => Err("`hexstring` can be imported only if its argument is a message field."
+                    .to_owned()),
             };
         }
         if self.is_ipv6
@@ -241,7 +243,7 @@ impl<'t> ExpressionReader<'t> {
             return Ok(Data::Constant(number.to_be_bytes().to_vec()));
         }
         Err(match word {
-            "" => "A value is missing.".to_owned(),
+            "" => "Expected a value.".to_owned(),
             word => format!("Leasehold expressions do not support `{}`.", start(word)),
         })
     }
@@ -255,11 +257,13 @@ impl<'t> ExpressionReader<'t> {
         let any = |name: String| Ok(Some(Field::new(name, Kind::Any)));
         if self.takes("relay4[") {
             let name = self.index()?;
-            return any(relay_field(relay_code(name).ok_or("This sub-option is not known.")?));
+            return any(relay_field(
+                relay_code(name).ok_or("The expression refers to an unknown sub-option.")?,
+            ));
         }
         if self.takes("vendor[") {
             let enterprise: u32 =
-                self.index()?.parse().map_err(|_| "An enterprise number is needed.")?;
+                self.index()?.parse().map_err(|_| "Expected an enterprise number.")?;
             return match self.inner_option()? {
                 Some(code) => any(format!("option.125.{enterprise}.{code}")),
                 None => any(format!("option.125.{enterprise}")),
@@ -269,8 +273,11 @@ impl<'t> ExpressionReader<'t> {
             return Ok(None);
         }
         let name = self.index()?;
-        let code: u8 =
-            name.parse().ok().or_else(|| option_code(name)).ok_or("This option is not known.")?;
+        let code: u8 = name
+            .parse()
+            .ok()
+            .or_else(|| option_code(name))
+            .ok_or("The expression refers to an unknown option.")?;
         match self.inner_option()? {
             Some(inner) if code == 82 => any(relay_field(inner)),
             Some(inner) => any(format!("option.{code}.{inner}")),
@@ -312,7 +319,7 @@ impl<'t> ExpressionReader<'t> {
         };
         let name = self.index()?;
         let code = name.parse().ok().or_else(|| options6::option_code(name));
-        Ok(Some(options6::field(layer, code.ok_or("This option is not known.")?)))
+        Ok(Some(options6::field(layer, code.ok_or("The expression refers to an unknown option.")?)))
     }
 
     fn inner_option(&mut self) -> Answer<Option<u8>> {
@@ -331,9 +338,8 @@ impl<'t> ExpressionReader<'t> {
     }
 
     fn quoted(&mut self) -> Answer<String> {
-        let rest =
-            self.rest.trim_start().strip_prefix('\'').ok_or("A quoted string is missing.")?;
-        let (text, rest) = rest.split_once('\'').ok_or("A string is not terminated.")?;
+        let rest = self.rest.trim_start().strip_prefix('\'').ok_or("Expected a quoted string.")?;
+        let (text, rest) = rest.split_once('\'').ok_or("A string is missing its closing quote.")?;
         self.rest = rest;
         Ok(text.to_owned())
     }

@@ -25,14 +25,14 @@ impl Importer<'_> {
         let Some(host) = self.host(section, prefix) else { return };
         let shown = format!("the reservation {}", host.name);
         if is_divided.is_some() && !host.classes.is_empty() {
-            let advice = "In a shared network, Kea applied a host's classes after choosing the address, \
-                 with the lowest precedence. They now also affect pool selection and other \
-                 classes.";
+            let advice = "In a shared network, Kea applied a host's classes after choosing the \
+                address, with the lowest precedence. In Leasehold, the host's classes also \
+                affect pool selection and membership in other classes.";
             self.report.changed(&host.place, &shown, advice);
         }
         if is_divided == Some(true) && host.addresses.is_empty() {
-            let advice = "This host now applies in all subnets of its shared network. To keep it \
-                in this subnet, reserve an address for it.";
+            let advice = "This reservation now applies in all subnets of its shared network. To \
+                keep the client in this subnet, reserve an address for it.";
             self.report.changed(&host.place, &shown, advice);
         }
         self.hosts.push(host);
@@ -41,27 +41,25 @@ impl Importer<'_> {
     /// Reads a reservation outside of subnets. It counts in those that ask for such ones.
     pub(super) fn global_host(&mut self, section: KeaObject<'_>) {
         if self.global_hosts_in.is_empty() {
-            let advice = "No subnet has `reservations-global`, so this host had no effect.";
-            return self.report.unneeded(
-                &section.place,
-                "a reservation outside of subnets",
-                advice,
-            );
+            let advice = "`reservations-global` is not enabled in any subnet, so this \
+                reservation had no effect.";
+            return self.report.unneeded(&section.place, "a global reservation", advice);
         }
         let Some(mut host) = self.host(section, None) else { return };
         let shown = format!("the reservation {}", host.name);
         let (subnets, own) = (&self.network.subnets, &self.global_hosts_in);
         if !host.addresses.is_empty() && subnets.len() > 1 {
-            let advice = "This host gets its reserved address only on the link of that address. Elsewhere \
-                 it gets an address from a pool, whereas Kea before 2.4 assigned the reserved one.";
+            let advice = "This host gets its reserved address only on the link that the address \
+                belongs to. Elsewhere it gets an address from a pool, whereas Kea before 2.4 \
+                assigned the reserved address on every link.";
             self.report.changed(&host.place, &shown, advice);
         }
         if own.len() == subnets.len() {
             return self.hosts.push(host);
         }
         if own.len() > COPIES_MAX || subnets.iter().any(|subnet| subnet.network.is_some()) {
-            let advice = "This host now applies in all subnets, including those without \
-                 `reservations-global`. To restrict it, set `subnet` in the host file.";
+            let advice = "This reservation now applies in all subnets, including those without \
+                `reservations-global`. To restrict it, set `subnet` in the host file.";
             self.report.changed(&host.place, &shown, advice);
             return self.hosts.push(host);
         }
@@ -91,8 +89,9 @@ impl Importer<'_> {
             let suffix = host.subnet.and_then(|prefix| subnets.get(&prefix)).unwrap_or(&global);
             name.make_ascii_lowercase();
             if host.subnet.is_none() && !is_uniform && !name.ends_with('.') {
-                let advice = "Kea appended the suffix of each subnet to this name. It now has the global \
-                     suffix. Create one host per subnet if that matters.";
+                let advice = "Kea appended each subnet's own domain suffix to this host name. \
+                    The name now always uses the global suffix. If you need different suffixes, \
+                    create one reservation per subnet.";
                 self.report.changed(&host.place, name, advice);
             }
             qualify(name, suffix.as_deref());
@@ -122,9 +121,9 @@ impl Importer<'_> {
             if let Some(host) =
                 host.filter(|it| (has_both || has_client_id) && reported.insert(&it.place))
             {
-                let advice = "A client that matches several hosts is now matched by client \
-                    identifier first, then by hardware address, then by subscriber line. Remove \
-                    the host that should not apply.";
+                let advice = "A client that matches several reservations is now matched by \
+                    client identifier first, then by hardware address, then by subscriber line. \
+                    Remove any reservation that should not apply.";
                 self.report.changed(&host.place, &format!("the reservation {}", host.name), advice);
             }
         }

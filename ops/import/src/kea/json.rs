@@ -163,7 +163,10 @@ impl Parser {
         let token = self.next()?;
         let place = self.place.clone();
         if depth > DEPTH_MAX {
-            return Err(syntax(&place, &format!("values are nested deeper than {DEPTH_MAX}")));
+            return Err(syntax(
+                &place,
+                &format!("values are nested more than {DEPTH_MAX} levels deep"),
+            ));
         }
         let value = match token {
             Token::Word(word) => Json::Word(word),
@@ -179,11 +182,11 @@ impl Parser {
                 let mut object = Vec::new();
                 while !self.ends('}')? {
                     let Token::Text(key) = self.next()? else {
-                        return Err(syntax(&self.place, "a key in quotes is expected"));
+                        return Err(syntax(&self.place, "expected a quoted key"));
                     };
                     let place = self.place.clone();
                     if self.next()? != Token::Sign(':') {
-                        return Err(syntax(&self.place, "a `:` is expected after the key"));
+                        return Err(syntax(&self.place, "expected `:` after the key"));
                     }
                     // The line is that of the key, because operators search for that.
                     object.push((key, Node { place, ..self.value(depth + 1)? }));
@@ -191,7 +194,7 @@ impl Parser {
                 Json::Object(object)
             }
             Token::Sign(sign) => {
-                return Err(syntax(&place, &format!("a value is expected, not `{sign}`")));
+                return Err(syntax(&place, &format!("expected a value, but found `{sign}`")));
             }
         };
         Ok(Node { place, value })

@@ -81,8 +81,8 @@ fn records(
         } else if let Some((prefix, lease)) = lease6(&column, place()) {
             leases.1.insert(prefix, lease);
         } else if columns.is_empty() {
-            let advice = "Kea's header row `address,…` is missing before this line. Copy the \
-                file again as Kea wrote it, and do not save it in a spreadsheet.";
+            let advice = "Kea's header row `address,…` is missing before this line. Use an \
+                unmodified copy of Kea's lease file, not one saved from a spreadsheet.";
             report.missing(&place(), line, advice);
         } else {
             let advice = "This record cannot be read. Its client will be assigned an address \

@@ -135,7 +135,7 @@ impl<'s> Importer<'s> {
         root.take("Dhcp6");
         for other in ["Control-agent", "Netconf", "Logging"] {
             if let Some(node) = root.take(other) {
-                let advice = "This section belongs to another program.";
+                let advice = "This section does not configure the DHCP service.";
                 self.report.unneeded(&node.place, &format!("\"{other}\""), advice);
             }
         }

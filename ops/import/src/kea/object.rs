@@ -14,14 +14,14 @@ impl<'n> KeaObject<'n> {
     /// Returns `None` and adds a finding if the value is no object.
     pub(super) fn new(node: &'n Node, report: &mut ImportReport) -> Option<KeaObject<'n>> {
         let Json::Object(object) = &node.value else {
-            report.missing(&node.place, &node.shown(), "An object is expected here.");
+            report.missing(&node.place, &node.shown(), "Expected a JSON object here.");
             return None;
         };
         let mut entries: Vec<(&str, &Node)> = Vec::new();
         for (key, value) in object {
             if let Some((_, first)) = entries.iter_mut().find(|(known, _)| known == key) {
                 let shown = format!("\"{key}\": {}", first.shown());
-                report.unneeded(&first.place, &shown, "A later line sets the same key again.");
+                report.unneeded(&first.place, &shown, "This key is overridden by a later line.");
                 *first = value;
             } else {
                 entries.push((key, value));

@@ -73,7 +73,8 @@ impl Importer<'_> {
         let encapsulates = section.text("encapsulate").map(str::to_owned);
         let shown = format!("the definition of {name}");
         let (Some(value_type), Some(code)) = (value_type, code) else {
-            let advice = "This definition cannot be read. Add an [[option_definition]].";
+            let advice =
+                "This option definition cannot be parsed. Add an [[option_definition]] manually.";
             self.report.missing(&section.place, &shown, advice);
             return;
         };
@@ -88,8 +89,8 @@ impl Importer<'_> {
                 self.network.definitions.add(Definition { name, space, code, value_type })
             });
         if !added {
-            let advice =
-                "This option is predefined in Leasehold, or its values are set by option code.";
+            let advice = "This definition is not needed: either the option is predefined in \
+                Leasehold, or the imported configuration refers to it by its numeric code.";
             self.report.unneeded(&place, &shown, advice);
         }
     }
@@ -263,7 +264,7 @@ pub(super) fn binary(data: &str) -> Result<Vec<u8>, String> {
     let text = data.trim().strip_prefix('\'').and_then(|text| text.strip_suffix('\''));
     text.map(Vec::from)
         .or_else(|| hexadecimal(data.trim()))
-        .ok_or_else(|| "this is not a sequence of octets".to_owned())
+        .ok_or_else(|| "the value is not a valid hexadecimal string".to_owned())
 }
 
 /// Splits values at commas. A comma within a text has a backslash before it.

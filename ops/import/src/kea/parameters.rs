@@ -39,7 +39,7 @@ impl Importer<'_> {
         let mut inner = KeaObject::new(context, &mut self.report)?;
         let comment = inner.text("comment").map(str::to_owned);
         if !inner.is_empty() {
-            let advice = "Only comments are carried over.";
+            let advice = "Only comments are carried over from `user-context`.";
             self.report.unneeded(&context.place, "\"user-context\"", advice);
         }
         own.or(comment)
@@ -99,8 +99,9 @@ impl Importer<'_> {
         if is_global && (is_off || mode.is_some_and(|mode| mode.starts_with("no-check"))) {
             self.network.dns.take_over = Some("all");
         } else if is_off || mode.is_some() {
-            let advice = "Each zone specifies which existing names a client may replace; by default, none. \
-                 Set `take_over` in the [[dns.zone]] of these clients.";
+            let advice = "Conflict handling is configured per zone. By default, a client cannot \
+                take over an existing DNS name. To allow that, set `take_over` in the relevant \
+                [[dns.zone]].";
             self.report.changed(&section.place, "DNS conflict resolution", advice);
         }
         self.network.dns.updates_on_renew |= section.boolean("ddns-update-on-renew") == Some(true);

@@ -77,8 +77,8 @@ fn report_sending(network: &Network, hosts: &[Host], report: &mut ImportReport) 
             && anywhere.iter().any(|it| it.0 == code && it.1 < sending && !(only_global && it.2))
     };
     let mut add = |place, code| {
-        let advice = "Kea honored `never-send` even if another scope had a value. Set `send = \"never\"` \
-             wherever this option is set for these clients.";
+        let advice = "Kea honored `never-send` even if another scope set a value for the option. \
+            Set `send = \"never\"` wherever this option is set for these clients.";
         report.changed(place, &format!("option {}", network.definitions.name(code)), advice);
     };
     for class in &network.classes {

@@ -43,9 +43,9 @@ impl Importer<'_> {
             ignores_hosts |= self.subnet(subnet, &inherited, Some(&outer));
         }
         for host in self.hosts[first_host..].iter().filter(|_| ignores_hosts) {
-            let advice = "Kea ignored this host if it first selected a subnet of the shared \
-                network that lacks `reservations-in-subnet`. The reservation now always applies. \
-                Remove it if you do not want that.";
+            let advice = "Kea ignored this reservation whenever it initially selected another \
+                subnet in the shared network that had `reservations-in-subnet` disabled. The \
+                reservation now always applies. Remove it if that is not what you want.";
             self.report.changed(&host.place, &format!("the reservation {}", host.name), advice);
         }
         section.finish(&mut self.report);
@@ -77,9 +77,8 @@ impl Importer<'_> {
         let is_divided = outer.is_some_and(|outer| outer.is_divided);
         let own_required = required(&mut section);
         if is_divided && !own_required.is_empty() {
-            let advice = "The classes that this subnet requires now apply in its whole shared network. \
-                 Move their options into a [[subnet.when]] if the other subnets must not have \
-                 them.";
+            let advice = "This subnet's required classes now apply to the entire shared network. \
+                To limit their options to this subnet, move the options into a [[subnet.when]].";
             self.report.changed(&place, &shown, advice);
         }
         let of_network = outer.into_iter().flat_map(|outer| outer.required.iter().cloned());
@@ -102,8 +101,9 @@ impl Importer<'_> {
         let has_hosts =
             own.uses_global_hosts || !(own.ignores_own_hosts || reservations.is_empty());
         if is_divided && !levels.is_empty() && (has_hosts || relays.is_empty()) {
-            let advice = "The class of this subnet now restricts only its pools. Hosts get their addresses \
-                 regardless of it, and other clients get addresses from the other subnets.";
+            let advice = "This subnet's client class now restricts only access to its pools. \
+                Reserved addresses are assigned regardless of class. Other clients outside the \
+                class get addresses from the rest of the shared network.";
             self.report.changed(&place, &shown, advice);
         } else if has_hosts {
             self.generated.ignore(link.and(admitted(&levels).not()), &place);
@@ -122,7 +122,8 @@ impl Importer<'_> {
         for reservation in reservations {
             match own.ignores_own_hosts {
                 true => {
-                    let advice = "`reservations-in-subnet` is off, so this host had no effect.";
+                    let advice =
+                        "`reservations-in-subnet` is off, so this reservation had no effect.";
                     self.report.unneeded(&reservation.place, "a reservation", advice);
                 }
                 false => self.subnet_host(reservation, outer.map(|outer| outer.is_divided)),
@@ -145,14 +146,15 @@ impl Importer<'_> {
         };
         let place = section.place.clone();
         let Some((first, last)) = range else {
-            let advice = "This is not a valid range of addresses. Add it to `pools` of the subnet.";
+            let advice =
+                "This is not a valid address range. Add the correct range to the subnet's `pools`.";
             self.report.missing(&place, &format!("pool {written}"), advice);
             return None;
         };
         let own = self.parameters(&mut section, inherited, Level::Link).parameters;
         if !own.clients.is_empty() {
-            let advice =
-                "Client settings are not available for pools. Set them in the subnet's `clients`.";
+            let advice = "Client settings are not available for pools. Set them in the subnet's \
+                `clients` section.";
             self.report.missing(&place, &format!("pool {written}"), advice);
         }
         let mut levels = levels.to_vec();
@@ -161,7 +163,7 @@ impl Importer<'_> {
         if !required(&mut section).is_empty() {
             let advice = "A class cannot be limited to a pool. Put its condition and options in a \
                  [[subnet.pool.when]].";
-            self.report.missing(&place, &format!("classes of the pool {written}"), advice);
+            self.report.missing(&place, &format!("required classes for pool {written}"), advice);
         }
         section.finish(&mut self.report);
         let parameters = Parameters { clients: Default::default(), ..own };

@@ -212,7 +212,11 @@ fn comments_of_people_are_kept() {
         r#"{"Dhcp4": {"subnet4": [
             {"subnet": "10.0.0.0/8", "comment": "Building A"},
             {"subnet": "11.0.0.0/8", "user-context": {"comment": "B", "floor": 2}}]}}"#,
-        &["# kea.conf:2: Building A\n", "# kea.conf:3: B\n", "Only comments are carried over."],
+        &[
+            "# kea.conf:2: Building A\n",
+            "# kea.conf:3: B\n",
+            "Only comments are carried over from `user-context`.",
+        ],
     );
 }
 
@@ -258,7 +262,7 @@ fn what_cannot_stand_in_one_configuration_is_reported() {
              "reservations": [{"hw-address": "00:16:3e:00:00:02", "ip-address": "10.0.0.9"}]}
           ]}}"#,
         &[
-            "The subnet of this host was skipped.",
+            "This host's subnet was not imported.",
             "This reserved address is outside the host's subnet.",
             "{\"name\":\"00:16:3e:00:00:02\",\"subnet\":\"11.0.0.0/8\",\"mac\":[\"00:16:3e:00:00:02\"]}",
             "kea.conf:3: subnet 10.1.0.0/16",
@@ -341,13 +345,13 @@ fn what_cannot_be_read_is_said_with_its_place() {
         assert!(error.starts_with(expected), "{error}");
     };
     check("{\n\"a\": ", "kea.conf:2: unexpected end of file");
-    check("{\n\"a\" 1}", "kea.conf:2: a `:` is expected after the key");
-    check("{ a: 1}", "kea.conf:1: a key in quotes is expected");
+    check("{\n\"a\" 1}", "kea.conf:2: expected `:` after the key");
+    check("{ a: 1}", "kea.conf:1: expected a quoted key");
     check("{} {}", "kea.conf:1: unexpected text after the last `}`");
     check("{ \"a\": \"b }", "kea.conf:1: unterminated string");
     check("{ /* }", "kea.conf:1: unterminated comment");
     check("<?include \"kea.conf\"?>", "kea.conf: too many includes");
-    check(&"[".repeat(100), "kea.conf:1: values are nested deeper than 64");
+    check(&"[".repeat(100), "kea.conf:1: values are nested more than 64 levels deep");
 }
 
 /// Pieces that reach much of the importer's code.

@@ -115,8 +115,8 @@ pub(super) fn check_leases(
             } else if overlapping(&reserved, *lease).next().is_some() {
                 "This address or prefix overlaps an earlier reservation. Correct one of them."
             } else if !seen.insert(around) {
-                "Only the first IA of each type gets a reserved lease. Add this address or \
-                 prefix to its pool's `exclude` list while it is in use."
+                "Reservations apply only to a client's first IA of each type. Add this address \
+                 or prefix to its pool's `exclude` list for as long as it is in use."
             } else {
                 *subnet = around.map(|at| subnets[at].prefix).or(*subnet);
                 return reserved.insert(*lease, ()).is_none();
@@ -143,8 +143,9 @@ pub(super) fn join(
             host.keys.iter().filter_map(|key| by_key.get(key)).flatten().copied().collect();
         let blocks_everywhere = |twin: &Host| twin.blocked && twin.subnet.is_none();
         if !host.blocked && twins.iter().any(|twin| blocks_everywhere(&hosts[*twin])) {
-            let advice = "The IPv4 host with this identifier is blocked, which applies to both families. \
-                 To serve it over IPv6, unblock it, and add a [[class]] that ignores it in IPv4.";
+            let advice = "The IPv4 host with this identifier is blocked, and blocking applies to \
+                both IPv4 and IPv6. To serve the client over IPv6 only, unblock the host and add \
+                a [[class]] that ignores its DHCPv4 requests.";
             report.missing(&host.place, &format!("host {}", host.name), advice);
         }
         let is_unique = is_unique(&host, &by_key6);
@@ -193,7 +194,8 @@ fn absorb(ipv4: &mut Host, mut ipv6: Host, report: &mut ImportReport) {
     if let Some((own, other)) = ipv4.host_name.as_ref().zip(ipv6.host_name.as_ref())
         && !own.eq_ignore_ascii_case(other)
     {
-        let advice = "A host has one name for both address families. The IPv4 name was used.";
+        let advice = "A host reservation uses the same host name for IPv4 and IPv6. The name \
+            from the IPv4 configuration was kept.";
         report.changed(&ipv6.place, other, advice);
     }
     ipv4.keys.append(&mut ipv6.keys);
@@ -230,17 +232,18 @@ fn reserve(
     let link = |subnet: &Subnet6| subnet.network.clone().ok_or(subnet.prefix);
     let Some(subnet) = subnet.filter(|it| seen.insert((host.keys.first().cloned(), link(it))))
     else {
-        let advice = "This host shares its identifier with another one, or needs a subnet. Merge the two \
-             hosts in the host file, or add a [[subnet6.reservation]].";
+        let advice = "This host either has the same identifier as another host or must be tied \
+            to a subnet. Merge the duplicate hosts in the host file, or add a \
+            [[subnet6.reservation]] to the correct subnet.";
         return report.missing(&host.place, &shown, advice);
     };
     let len = own.leases.len();
     own.leases.retain(|lease| !lease.is_address() || subnet.prefix.covers(lease));
     let has_more = own.leases.len() < len || own.valid.is_some();
     if has_more || host.keys.len() > 1 || !host.classes.is_empty() || host.blocked {
-        let advice = "This host was imported as a [[subnet6.reservation]], which has one identifier, one \
-             address, no lifetime and no classes. Add a [[class]] or another reservation for the \
-             rest.";
+        let advice = "This host was imported as a [[subnet6.reservation]], which supports only \
+            one identifier and one address, and cannot set a lifetime or classes. Add a \
+            [[class]] or another reservation for the remaining settings.";
         report.missing(&host.place, &shown, advice);
     }
     subnet.reservations.push(host);

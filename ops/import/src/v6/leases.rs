@@ -12,11 +12,11 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 /// The advice for temporary addresses.
-pub(crate) const TEMPORARY: &str = "Temporary addresses (IA_TA) are not supported; RFC 9915 removed them. Clients keep theirs \
-     until they expire.";
+pub(crate) const TEMPORARY: &str = "Temporary addresses (IA_TA) are not supported; RFC 9915 \
+    removed them. Clients keep their existing temporary addresses until they expire.";
 /// The advice for a prefix of a length that is not delegated.
 pub(super) const LENGTHS: &str =
-    "Only prefixes from /16 to /64 are delegated. Give these clients a prefix in that range.";
+    "Only prefixes from /16 to /64 can be delegated. Give these clients a prefix in that range.";
 
 /// The kind of an IA.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,8 +52,8 @@ pub(super) fn retain_running(leases: &mut Leases6, now: i64, report: &mut Import
             LeaseKind::Temporary => TEMPORARY,
             LeaseKind::Prefix if !PrefixPool::LENGTHS.contains(&prefix.len) => LENGTHS,
             LeaseKind::Prefix if lease.duid().is_none() => {
-                "This prefix is not delegated to any client. If it is in use, add it to \
-                 `exclude` of its pool."
+                "This prefix is not delegated to any client. If it is in use, add it to its \
+                 pool's `exclude` list."
             }
             _ if overlapping(leases, prefix).next().is_some() => {
                 "This lease overlaps a newer one. Restart its client, so that it obtains a new \
@@ -74,7 +74,7 @@ pub(crate) fn leave_out(leases: &mut Leases6, now: i64, report: &mut ImportRepor
     let places: Vec<FileLine> = running.map(|lease| lease.place).collect();
     if let Some(first) = places.iter().min() {
         let advice = "IPv6 leases cannot be imported without the DHCPv6 configuration. Also pass \
-            kea-dhcp6.conf, or the dhcpd configuration after `-6`.";
+            kea-dhcp6.conf, or the dhcpd configuration file with `-6`.";
         report.missing(first, &format!("{} IPv6 leases", places.len()), advice);
     }
     places.len()

@@ -93,7 +93,7 @@ impl Network6 {
             let keys = [("server_duid", json!(own)), ("former_server_duids", json!(former))];
             section(
                 &mut text,
-                "\n# DHCPv6 clients renew at the server with this DUID.",
+                "\n# DHCPv6 clients address their renewals to this server DUID.",
                 &given(keys),
             );
         }

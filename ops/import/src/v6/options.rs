@@ -44,9 +44,9 @@ pub(crate) fn option_code(name: &str) -> Option<u16> {
 pub(crate) fn protocol_advice(option: OptionCode) -> Option<&'static str> {
     (!option.is_configurable()).then_some(match option {
         OptionCode::UNICAST => {
-            "Server Unicast is obsolete. Clients that have this option get no reply until they \
-             rebind at T2. Remove it from the old server, and let the clients renew there before \
-             the cutover."
+            "Server Unicast is obsolete. Clients that have received this option will get no \
+             reply until they rebind at T2. Remove the option from the old server, and let the \
+             clients renew there before the cutover."
         }
         OptionCode::RAPID_COMMIT => "Set `rapid_commit = true` in `[clients6]`.",
         OptionCode::RECONFIGURE_ACCEPT => "Set `reconfigure = true` in `[clients6]`.",
@@ -107,7 +107,9 @@ impl Options6 {
                 "This is not a valid value for `{option}`. Set a valid one in `options6`."
             )),
             Some(_) if sending == Sending::Never || octets.is_empty() => {
-                Err("Set `vendor-opts` to the values that these clients need.".to_owned())
+                Err("An individual vendor sub-option cannot be empty or suppressed. Set \
+                     `vendor-opts` to exactly the sub-options that these clients need."
+                    .to_owned())
             }
             _ => {
                 self.0.insert((enterprise, code), (octets, sending));

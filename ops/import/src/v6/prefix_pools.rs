@@ -33,8 +33,8 @@ pub(super) fn collect(subnets: &mut [Subnet6], report: &mut ImportReport) -> Vec
             match rival.map(|(_, position)| *position) {
                 Some(same) if shape(&kept[same].0) == shape(&pool) => uses.push((at, same)),
                 Some(_) => {
-                    let advice = "This pool overlaps another one, which is not allowed. List the other \
-                         pool in `prefix_pools` of this subnet instead.";
+                    let advice = "This pool overlaps another one, which is not allowed. List the \
+                        other pool in this subnet's `prefix_pools` instead.";
                     report.missing(&pool.place, &pool.text(), advice);
                 }
                 None => {
@@ -74,8 +74,9 @@ fn fit(pool: &mut Pool6, report: &mut ImportReport) -> Option<u8> {
     let Range6 { first, last } = pool.range;
     let largest = Prefix6::new(first, length.saturating_sub(Limits::BITS_MAX));
     if !largest.contains(last) {
-        let advice =
-            format!("A pool has at most 2^32 prefixes, so this one was reduced to {largest}.");
+        let advice = format!(
+            "A pool can contain at most 2^32 prefixes, so this pool was reduced to {largest}."
+        );
         report.changed(&pool.place, &pool.text(), advice);
     }
     let last = Prefix6::new(last, length).last().min(largest.last());

@@ -96,13 +96,13 @@ impl Network6 {
         }
         let advice = if of_prefixes.iter_mut().fold(false, |is_new, it| it.exclude(lease) | is_new)
         {
-            "This lease is in a pool with a different prefix length. Its client gets a new \
-             prefix when it renews. The old prefix was added to `exclude`: apply this \
+            "This lease is in a pool that delegates a different prefix length. Its client will \
+             get a new prefix when it renews. The old prefix was added to `exclude`: apply this \
              network.toml, and remove that entry when the lease has expired."
         } else {
             "This lease is not in any pool or reservation, so its client will get a different \
-             one. To keep it, add a pool or a reservation to the old configuration, and import \
-             again."
+             address or prefix. To keep the lease, add a pool or a reservation to the old \
+             configuration, and import again."
         };
         report.missing(place, &format!("the lease {lease}"), advice);
         false
@@ -113,15 +113,16 @@ impl Network6 {
         self.server_duids
             .retain(|duid| server_wire::v6::duid::is_valid(duid) && seen.insert(duid.clone()));
         if self.server_duids.is_empty() {
-            let advice = "Without the old server's DUID, clients get a reply only when they rebind. Import \
-                 again: for Kea, with the file kea-dhcp6-serverid next to the lease file or the \
-                 configuration; for dhcpd, with `--leases dhcpd6.leases`.";
-            report.missing(&self.place, "the DUID of the server", advice);
+            let advice = "The old server's DUID was not found, so clients will get no reply \
+                until they rebind. For Kea, copy kea-dhcp6-serverid next to the lease file or \
+                configuration file and import again. For dhcpd, import again with `--leases \
+                dhcpd6.leases`.";
+            report.missing(&self.place, "server DUID", advice);
         } else if self.server_duids.len() < lease_files_len {
-            let advice = "There are more lease files than server DUIDs. If another server has its own \
-                 DUID, add it to `former_server_duids`, or its clients get a reply only when they \
-                 rebind. Kea stores it in kea-dhcp6-serverid.";
-            report.changed(&self.place, "the DUIDs of the servers", advice);
+            let advice = "There are more lease files than server DUIDs. If another server has \
+                its own DUID, add it to `former_server_duids`; otherwise, that server's clients \
+                will get no reply until they rebind. Kea stores the DUID in kea-dhcp6-serverid.";
+            report.changed(&self.place, "server DUIDs", advice);
         }
     }
 
@@ -131,8 +132,8 @@ impl Network6 {
         all.sort_by_key(|subnet| subnet.prefix);
         for mut subnet in all {
             if subnet.prefix.address.is_unicast_link_local() {
-                let advice = "A subnet cannot be link-local. If it has clients, write a [[subnet6]] \
-                    with a global or unique local prefix of their link.";
+                let advice = "A subnet cannot be link-local. If this link has clients, add a \
+                    [[subnet6]] with the link's global or unique local prefix.";
                 report.missing(&subnet.place, &format!("subnet {}", subnet.prefix), advice);
                 continue;
             }
@@ -166,8 +167,9 @@ impl Network6 {
                 let network = &subnets[at].network;
                 if other != at && (network.is_none() || *network != subnets[other].network) {
                     let advice = format!(
-                        "This relay address or Interface-Id also selects {}. Put both subnets in \
-                         the same `network` if they are on one link.",
+                        "This relay address or Interface-Id is also mapped to subnet {}. Put \
+                         both subnets in the same shared network (`network`) if they are on the \
+                         same link.",
                         subnets[other].prefix
                     );
                     report.missing(&subnets[at].place, &shown, advice);
@@ -187,8 +189,8 @@ impl Network6 {
         for class in &mut self.classes {
             class.condition = vendor::rewrite(&class.condition, vendor::by_enterprise);
             if !is_for_ipv6(&class.condition) {
-                let advice = "Leasehold expressions do not support this field for DHCPv6. Set `match` \
-                     manually. Until then the class is empty.";
+                let advice = "Leasehold expressions do not support this field for DHCPv6. Write \
+                    the class's `match` expression manually. Until you do, the class is empty.";
                 report.missing(&class.place, &class.name, advice);
                 class.condition = Condition::Nobody;
             }
@@ -270,8 +272,8 @@ impl Subnet6 {
         for pool in all {
             let range = room.and_then(|room| room.intersection(&pool.range));
             if range != Some(pool.range) {
-                let advice = "Part of this range is outside the subnet or in another pool. That part was \
-                     skipped.";
+                let advice = "Some addresses in this range were skipped because they are outside \
+                    the subnet or belong to another pool.";
                 report.changed(&pool.place, &pool.text(), advice);
             }
             let Some(range) = range else { continue };

@@ -80,7 +80,7 @@ fn kea_hands_over_its_duid_and_the_relay_agents_of_its_leases() {
     check(kea(own, ""), &["server_duid = \"00:02:00:00:00:09:ab:01\""]);
     check(
         Texts::new([("kea.conf", KEA)]).kea(&[]),
-        &["!server_duid", "Without the old server's DUID"],
+        &["!server_duid", "The old server's DUID was not found"],
     );
 }
 
@@ -123,7 +123,7 @@ fn leases_that_cannot_be_imported_are_named_and_kept_from_others() {
         kea(KEA, leases),
         &[
             r#""prefix":"2001:db8:101::/56""#,
-            "gets another.\n  a/leases:3: the lease 2001:db8:101:10::/60",
+            "obtains a new lease.\n  a/leases:3: the lease 2001:db8:101:10::/60",
             r#"exclude = ["2001:db8:102::/48", "#,
             "a prefix in that range.\n  a/leases:5",
             "!2001:db8:104::",
@@ -249,11 +249,13 @@ fn the_prefix_of_a_line_is_reserved_on_the_link_around_its_host() {
         );
         dhcpd(None, &config, ["", ""])
     };
-    let reserved =
-        ["circuit-id = \"ge-1\"\nprefix = \"2001:db8:500::/48\"", "link of 2001:db8:2::/64"];
+    let reserved = [
+        "circuit-id = \"ge-1\"\nprefix = \"2001:db8:500::/48\"",
+        "link that contains subnet 2001:db8:2::/64",
+    ];
     check(import(host, ""), &reserved);
     check(import("range6 2001:db8:2::/96;", host), &reserved);
-    check(import("", host), &["needs a subnet", "!ge-1"]);
+    check(import("", host), &["must be tied to a subnet", "!ge-1"]);
 }
 
 #[test]
@@ -271,7 +273,7 @@ fn conditions_about_vendors_compare_the_octets_of_their_options() {
         ("member('VENDOR_CLASS_ab')", "option6.vendor-class[4..] starts-with 0x00026162"),
         ("relay6[0].linkaddr == 2001:db8::1", "link-address = 2001:db8::1"),
         ("vendor[4491].option[2].exists", "the class is empty"),
-        ("vendor-class[9].data[1] == 'ab'", "Only the first string"),
+        ("vendor-class[9].data[1] == 'ab'", "Only the first data item"),
         ("pkt6.msgtype == 5", "do not support `pkt6.msgtype`"),
     ] {
         let config =
@@ -358,7 +360,10 @@ fn a_host_of_one_link_takes_nothing_to_others() {
 #[test]
 fn a_block_that_reaches_ipv6_is_reported() {
     let ipv4 = "host lp { hardware ethernet 2:0:0:0:0:2; deny booting; }";
-    check(dhcpd(Some(ipv4), DHCPD, ["", ""]), &["ignores it in IPv4.\n  6:32: host printer"]);
+    check(
+        dhcpd(Some(ipv4), DHCPD, ["", ""]),
+        &["ignores its DHCPv4 requests.\n  6:32: host printer"],
+    );
 }
 
 #[test]
@@ -390,7 +395,7 @@ fn the_report_names_leases_that_no_configuration_has() {
 #[test]
 fn options_of_the_protocol_get_advice_that_fits() {
     for (name, data, advice) in [
-        ("unicast", "2001:db8::1", "Remove it from the old server"),
+        ("unicast", "2001:db8::1", "Remove the option from the old server"),
         ("reconf-accept", "", "`reconfigure = true`"),
         ("elapsed-time", "7", "cannot be configured"),
     ] {
@@ -409,9 +414,9 @@ fn a_host_keeps_its_valid_lifetime() {
         dhcpd(None, &format!("subnet6 fd00::/64 {{ }} group {{ {of_group} {host} }}"), ["", ""])
     };
     let (valid, preferred) = ("default-lease-time 7200;", "preferred-lifetime 3600;");
-    check(import(valid, preferred), &[r#""ipv6":{"lease":"2h"}"#, "!half of that", "!--lease6"]);
-    check(import(valid, "default-lease-time 600;"), &[r#"{"lease":"10m"}"#, "half of that"]);
-    check(import("", "default-lease-time -1;"), &[r#"{"lease":"#, "half of that"]);
+    check(import(valid, preferred), &[r#""ipv6":{"lease":"2h"}"#, "!half as long", "!--lease6"]);
+    check(import(valid, "default-lease-time 600;"), &[r#"{"lease":"10m"}"#, "half as long"]);
+    check(import("", "default-lease-time -1;"), &[r#"{"lease":"#, "half as long"]);
     check(import("", preferred), &[r#"!"lease":"#, "--lease6"]);
     check(import(valid, "fixed-address6 fd00::7;"), &[r#""lease":"2h","subnet":"fd00::/64""#]);
 }

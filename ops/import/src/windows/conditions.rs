@@ -37,7 +37,10 @@ impl ClassData {
         let bare = value.trim_matches('*');
         let option = |name: &str| Field::new(format!("option.{name}"), Kind::Any);
         let of_class = || {
-            self.0.get(bare).cloned().ok_or(format!("none of the files defines the class `{bare}`"))
+            self.0
+                .get(bare)
+                .cloned()
+                .ok_or(format!("the class `{bare}` is not defined in any of the imported files"))
         };
         let octets = || octets(bare).ok_or(format!("`{value}` is not hexadecimal"));
         let (field, octets) = match field {
@@ -49,7 +52,7 @@ impl ClassData {
             "circuitid" => (Field::new(relay_field(1), Kind::Any), octets()?),
             "remoteid" => (Field::new(relay_field(2), Kind::Any), octets()?),
             "subscriberid" => (Field::new(relay_field(6), Kind::Any), octets()?),
-            _ => return Err(format!("expressions do not support `{field}`")),
+            _ => return Err(format!("Leasehold expressions do not support `{field}`")),
         };
         let relation = match (value.starts_with('*'), value.ends_with('*')) {
             _ if octets == b"BOOTP.Microsoft" => return Ok(Condition::bootp()),

@@ -120,7 +120,8 @@ impl Importer<'_> {
         for scope in server.list("scopes") {
             let shown = format!("scope {}", scope.value("scopeid"));
             if scope.is("state", "inactive") {
-                let advice = "This scope is not active, so it was left out with its reservations.";
+                let advice =
+                    "This scope is not active, so the scope and its reservations were left out.";
                 self.report.changed(&scope.place, &shown, advice);
             } else if let Err(reason) = self.scope(scope, &values) {
                 self.report.missing(
@@ -142,7 +143,7 @@ impl Importer<'_> {
         }
         let advice = "Windows updates DNS with Kerberos, which Leasehold does not support. Domain members \
              register their own names. For other clients, see docs/operate/dns.md.";
-        self.report.changed(&server.place, "DNS names of clients", advice);
+        self.report.changed(&server.place, "client DNS names", advice);
     }
 
     /// Makes classes of the lists of hardware addresses. The list `Deny` counts first.
@@ -160,8 +161,8 @@ impl Importer<'_> {
                 (_, Err(reason)) => self.report.missing(&filter.place, text, format!("{reason}.")),
                 // The row of a table has the name of its list.
                 (None, _) if filter.name == "filters" => {
-                    let advice = "A CSV table does not show whether its filter list is enabled. \
-                        Import the file from `Export-DhcpServer`.";
+                    let advice = "A CSV export does not show whether this filter list is \
+                        enabled. Import the XML file created by `Export-DhcpServer` instead.";
                     self.report.missing(&filter.place, text, advice);
                 }
                 (None, _) => {

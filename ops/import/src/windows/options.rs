@@ -66,8 +66,10 @@ impl Importer<'_> {
         values: &mut Values,
     ) -> Result<(), String> {
         let left_out = |reason: String| format!("This option was left out: {reason}.");
-        let code: u8 =
-            option.value("optionid").parse().map_err(|_| left_out("its code is invalid".into()))?;
+        let code: u8 = option
+            .value("optionid")
+            .parse()
+            .map_err(|_| left_out("the option code is invalid".into()))?;
         for field in
             ["userclass", "vendorclass"].into_iter().filter(|it| !option.value(it).is_empty())
         {
@@ -124,12 +126,14 @@ impl Importer<'_> {
         let standard = OptionCode(code).definition().filter(|_| vendor.is_empty());
         let value_type = own.map(|atom| ValueType { atoms: vec![atom], repeat: Repeat::All });
         let value_type = value_type.or(standard.map(|known| ValueType::of_format(known.format)));
-        let value_type = value_type.ok_or("none of the files defines its type")?;
+        let value_type =
+            value_type.ok_or("the option's type is not defined in any of the imported files")?;
         let is_text = matches!(value_type.atoms[..], [Atom::Text]);
         let texts = option.named("value").map(|value| &value.text[..]);
         if option.value("value") == "System.String[]" {
             return Err(
-                "the table lacks its value; docs/operate/importers.md shows how to export it"
+                "the CSV file does not contain the option's value; docs/operate/importers.md \
+                 shows how to export it"
                     .into(),
             );
         }
@@ -171,8 +175,8 @@ impl Importer<'_> {
                 own.when.extend(plain);
             }
             None => {
-                let advice =
-                    "Too many vendor classes have options. Add a [[vendor_class]] for each.";
+                let advice = "Option 43 was not imported, because too many vendor classes set \
+                    it. Add a [[vendor_class]] for each vendor class.";
                 self.report.missing(place, "option 43", advice);
             }
         }

@@ -81,7 +81,10 @@ impl Importer<'_> {
     /// It lacks an address.
     pub(super) fn scope(&mut self, scope: &Element, server: &Values) -> Result<(), String> {
         let prefix = Prefix::with_mask(scope.address("scopeid")?, scope.address("subnetmask")?);
-        let mut subnet = Subnet::new(prefix.ok_or("its netmask does not match")?, &scope.place);
+        let mut subnet = Subnet::new(
+            prefix.ok_or("the subnet mask is not valid for the scope ID")?,
+            &scope.place,
+        );
         let (values, policies) = self.with_policies(scope);
         subnet.pools = self.pools(scope, &policies)?;
         subnet.network = Some(scope.value("superscopename").to_owned()).filter(|it| !it.is_empty());
@@ -93,8 +96,9 @@ impl Importer<'_> {
         }
         for step in server.steps.iter().filter(|step| step.condition != Condition::ALWAYS) {
             if step.parameters.beside(&subnet.parameters) != step.parameters {
-                let advice = "A scope also sets this option, and takes precedence over the server's policy \
-                     or class. If it should not, move the [[when]] into that subnet.";
+                let advice = "This option is also set in a scope, and the scope's value now \
+                    overrides the server-level policy or class. To give the policy or class \
+                    precedence, move its [[when]] section into that subnet.";
                 self.report.changed(
                     &step.place,
                     &format!("an option in scope {}", subnet.prefix),

@@ -38,8 +38,8 @@ pub(super) fn read(
     let fits =
         |(_, columns): &&(&str, &[&str])| columns.iter().all(|key| table.column(key).is_some());
     let Some((list, _)) = LISTS.iter().find(fits) else {
-        let reason = "this is neither XML nor a table of scopes, exclusion ranges, reservations, \
-            option values, filters or leases";
+        let reason = "this file is neither XML nor a CSV export of scopes, exclusion ranges, \
+            reservations, option values, filters or leases";
         return Err(ImportError::Syntax { place: place(table.line), reason: reason.to_owned() });
     };
     for row in table {
@@ -66,22 +66,23 @@ pub(super) fn insert(server: &mut Element, rows: Vec<Element>, report: &mut Impo
     for row in others {
         match (by_id.get_mut(row.value("scopeid")), row.value("scopeid")) {
             _ if !row.value("policyname").is_empty() => {
-                let advice = "CSV tables do not include policy conditions. Import the file from \
-                    `Export-DhcpServer`.";
+                let advice = "CSV exports do not include policy conditions. Import the XML file \
+                    created by `Export-DhcpServer` instead.";
                 report.missing(&row.place, row.value("policyname"), advice);
             }
             (Some(scope), _) => scope.add(&row.name.clone(), row),
             (None, "") => own.push(row),
             (None, id) => {
-                let advice = "None of the files defines this scope. Also pass the table from \
-                     `Get-DhcpServerv4Scope`.";
+                let advice = "This scope is not defined in any of the imported files. Include \
+                    the CSV export from `Get-DhcpServerv4Scope` as well.";
                 report.missing(&row.place, &format!("scope {id}"), advice);
             }
         }
     }
     for row in own {
         if row.name == "optionvalues" && row.named("scopeid").next().is_none() {
-            let advice = "This table has no column `ScopeId`, so its options apply to all scopes.";
+            let advice =
+                "This CSV file has no `ScopeId` column, so its options apply to all scopes.";
             report.changed(&row.place, &format!("option {}", row.value("optionid")), advice);
         }
         server.add(&row.name.clone(), row);

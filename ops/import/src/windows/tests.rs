@@ -110,12 +110,12 @@ fn what_cannot_be_read_is_said_with_its_place() {
         let error = import(&[text.as_bytes()]).expect_err("not valid").to_string();
         assert!(error.starts_with(expected), "{error}");
     };
-    check("<DHCPServer>\n<IPv4>", "f1:2: the file ends inside `ipv4`");
+    check("<DHCPServer>\n<IPv4>", "f1:2: the file ends inside the `ipv4` element");
     check("<a>\n\n</b>", "f1:3: ");
     check("<a/>", "f1:1: not an `Export-DhcpServer` file");
-    check(&"<a>".repeat(100), "f1:1: elements are nested more than 64 deep");
-    check("<!DOCTYPE a [<!ENTITY b SYSTEM 'file'>]><a>&b;</a>", "f1:1: `&b;` is not known");
-    check("name,mac\na,b", "f1:1: this is neither XML nor a table");
+    check(&"<a>".repeat(100), "f1:1: elements are nested more than 64 levels deep");
+    check("<!DOCTYPE a [<!ENTITY b SYSTEM 'file'>]><a>&b;</a>", "f1:1: unknown XML entity `&b;`");
+    check("name,mac\na,b", "f1:1: this file is neither XML nor a CSV export");
 }
 
 proptest! {

@@ -34,7 +34,9 @@ pub(super) fn read(
         let Some(inner) = open.last_mut() else { break };
         match event.map_err(|error| syntax(error.to_string()))? {
             Event::Start(_) if depth > DEPTH_MAX => {
-                return Err(syntax(format!("elements are nested more than {DEPTH_MAX} deep")));
+                return Err(syntax(format!(
+                    "elements are nested more than {DEPTH_MAX} levels deep"
+                )));
             }
             Event::Start(start) => {
                 // The spaces between the parts of an object mean nothing.
@@ -59,7 +61,7 @@ pub(super) fn read(
                 _ => return Err(syntax(format!("unknown XML entity `&{};`", &*name))),
             },
             Event::Eof if depth > 1 => {
-                return Err(syntax(format!("the file ends inside `{}`", inner.name)));
+                return Err(syntax(format!("the file ends inside the `{}` element", inner.name)));
             }
             Event::Eof => break,
             _ => {}
@@ -69,7 +71,8 @@ pub(super) fn read(
     let families = server.map(|server| server.children).unwrap_or_default();
     let has_ipv6 =
         families.iter().any(|it| it.name == "ipv6" && it.list("scopes").next().is_some());
-    let reason = "not an `Export-DhcpServer` file: it lacks `DHCPServer` with `IPv4`".into();
+    let reason =
+        "not an `Export-DhcpServer` file: there is no `IPv4` element inside `DHCPServer`".into();
     let ipv4 = families.into_iter().find(|family| family.name == "ipv4");
     Ok((
         ipv4.ok_or(ImportError::Syntax { place: FileLine { line: 1, ..place }, reason })?,

@@ -96,8 +96,7 @@ fn bad_classes_and_pools_are_refused_with_their_place() {
     refused(
         "[[class]]\nmatch = \"option.12 = \\\"a\\\" or\"\nname = \"a\"\noption = 1",
         &[
-            "n.toml:2: class[0].match: column 30: expected a field such as chaddr, option.NAME or \
-             relay.NAME, `not`, `exists`, `known`, `member` or `(`; unexpected end of the expression",
+            "n.toml:2: class[0].match: column 30: expected a field (such as chaddr, option.NAME or relay.NAME), `not`, `exists`, `known`, `member` or `(`; unexpected end of the expression",
             "n.toml:4: class[0].option: unknown key; did you mean `options`? valid keys: addresses, \
              addresses6, addresses_per_circuit_id, addresses_per_line, addresses_per_remote_id, \
              boot, family, ignore, lease, lease6, match, name, options, options6, prefixes, \
@@ -116,17 +115,17 @@ fn bad_classes_and_pools_are_refused_with_their_place() {
         "[[class]]\nname = \"a\"\nmatch = \"htype = 1\"\nlease = { renew = 0.5, default = \"2h\", max = \"1h\" }",
         &[
             "n.toml:4: class[0].lease.renew: unknown key; valid keys: default, max, min",
-            "n.toml:4: class[0].lease.default: default 2h is above max 1h; lower default or raise max",
+            "n.toml:4: class[0].lease.default: the default lease time (2h) is above the maximum (1h); lower `default` or raise `max`",
         ],
     );
     refused(
         "[[subnet]]\nprefix = \"10.0.0.0/24\"\npools = [\"10.0.0.9\"]\nexclude = [\"10.0.0.10\"]\n\
          allocation = \"lowest\"\n[[subnet.pool]]\nrange = \"10.0.0.8-10.0.0.9\"\nclasses = [\"a\"]",
         &[
-            "n.toml:3: subnet[0].pools[0]: 10.0.0.9-10.0.0.9 overlaps 10.0.0.8-10.0.0.9 of subnet[0].pool[0].range; merge them",
-            "n.toml:4: subnet[0].exclude[0]: 10.0.0.10-10.0.0.10 is not in any pool of 10.0.0.0/24; remove it",
+            "n.toml:3: subnet[0].pools[0]: 10.0.0.9-10.0.0.9 overlaps 10.0.0.8-10.0.0.9 in subnet[0].pool[0].range; merge them",
+            "n.toml:4: subnet[0].exclude[0]: 10.0.0.10-10.0.0.10 is not in any pool in 10.0.0.0/24; remove it from `exclude`",
             "n.toml:5: subnet[0].allocation: `lowest` is not a valid value; use \"rotating\", \"sequential\", \"random\" or \"least-recently-used\"",
-            "n.toml:8: subnet[0].pool[0].classes[0]: no [[class]] has the name a",
+            "n.toml:8: subnet[0].pool[0].classes[0]: there is no [[class]] named a",
         ],
     );
     let mut many = String::from("[[subnet]]\nprefix = \"10.0.0.0/24\"\n");
@@ -151,7 +150,7 @@ fn bad_classes_and_pools_are_refused_with_their_place() {
     let long = vec!["htype = 1"; 256].join(" or ");
     assert!(
         error(classes(17, &long))
-            .contains("class[16]: all classes together have more than 4096 comparisons")
+            .contains("class[16]: the class expressions contain more than 4096 comparisons")
     );
 }
 

@@ -167,20 +167,22 @@ fn bad_rules_are_refused_with_line_key_and_reason() {
     check(
         &long,
         &[
-            "n.toml:2: boot.file: must have at most 127 octets and no NUL",
-            "n.toml:3: boot.server_name: must have at most 63 octets and no NUL",
+            "n.toml:2: boot.file: must be at most 127 bytes long and must not contain NUL characters",
+            "n.toml:3: boot.server_name: must be at most 63 bytes long and must not contain NUL characters",
         ],
     );
     check(
         "[[network]]\nname = \"a\"\n[[network]]\nname = \"a\"",
         &[
             "n.toml:1: network[0]: no subnet has network = \"a\"; correct the name or remove this entry",
-            "n.toml:3: network[1]: a is already defined by network[0]; merge them",
+            "n.toml:3: network[1]: a is already defined by network[0]; merge the two entries",
         ],
     );
     check(
         "[clients]\nname_suffix = \"a..b\"",
-        &["n.toml:2: clients.name_suffix: `a..b` is not a DNS name; for example, \"example.net\""],
+        &[
+            "n.toml:2: clients.name_suffix: `a..b` is not a DNS name; use a name such as \"example.net\"",
+        ],
     );
     check(
         "[[subnet]]\nprefix = \"10.0.0.0/24\"\nvpn = \"0x0102\"",
@@ -190,7 +192,7 @@ fn bad_rules_are_refused_with_line_key_and_reason() {
         "[[subnet]]\nprefix = \"10.0.0.0/24\"\nnetwork = \"a\"\nvpn = \"red\"\n\
          [[subnet]]\nprefix = \"10.0.1.0/24\"\nnetwork = \"a\"",
         &[
-            "n.toml:1: subnet[0]: 10.0.0.0/24 of network a is in a different VPN from 10.0.1.0/24; use the same vpn, or separate networks",
+            "n.toml:1: subnet[0]: 10.0.0.0/24 in shared network a is in a different VPN from 10.0.1.0/24; put the subnets in the same VPN or in separate shared networks",
         ],
     );
     check(
@@ -291,7 +293,7 @@ fn a_reservation_for_an_ignored_client_identifier_is_refused() {
              clients = {{ ignore_client_id = true }}\n"
         );
         let problem = network("n.toml", &text).err().map(|error| error.to_string());
-        let reason = "n.toml:4: subnet[0].reservation[0]: has a client-id, but ignore_client_id is set for its link; use mac";
+        let reason = "n.toml:4: subnet[0].reservation[0]: this reservation uses `client-id`, but `ignore_client_id` is set on its link; use `mac` instead";
         assert_eq!(problem.as_deref(), expected.then_some(reason));
     };
     check("a", true);
@@ -333,14 +335,14 @@ fn an_option_says_when_it_is_sent() {
     check(
         "[options]\nrouters = { send = \"always\" }\nfoo = { send = \"never\" }",
         &[
-            "n.toml:2: options.routers.value: missing; specify text, or hexadecimal after \"0x\"",
+            "n.toml:2: options.routers.value: missing; specify the value as text, or in hexadecimal with a \"0x\" prefix",
             "n.toml:3: options.foo.code: missing; specify the option code, 1 to 254",
         ],
     );
     check(
         "[options]\nserver-identifier = { send = \"never\" }",
         &[
-            "n.toml:2: options.server-identifier: option server-identifier cannot be configured; use `server_id` in member.toml",
+            "n.toml:2: options.server-identifier: option server-identifier cannot be configured; set `server_id` in member.toml instead",
         ],
     );
 }
@@ -377,12 +379,14 @@ fn bad_definitions_are_refused_with_line_key_and_reason() {
         &[
             "n.toml:2: options.vendor-specific-information.acs-url: unknown sub-option; use its code, or add an [[option_definition]] for acs-url",
             "n.toml:2: options.vendor-specific-information: must not be empty",
-            "n.toml:3: options.vi-vendor-specific.cable: `cable` is not an enterprise number; for example, 4491",
+            "n.toml:3: options.vi-vendor-specific.cable: `cable` is not an enterprise number; use a value such as 4491",
             "n.toml:3: options.vi-vendor-specific: must not be empty",
         ],
     );
     check(
         "[[vendor_class]]\nidentifier = \"a\"\n[[vendor_class]]\nidentifier = \"a\"",
-        &["n.toml:3: vendor_class[1]: a class for this identifier already exists; merge them"],
+        &[
+            "n.toml:3: vendor_class[1]: a class for this identifier already exists; merge the two classes",
+        ],
     );
 }

@@ -125,11 +125,11 @@ fn what_is_wrong_is_said_and_never_a_secret() {
             problems.problems.iter().map(|p| format!("{}: {}", p.key, p.reason)).collect();
         assert_eq!(said, expected, "{text}");
     };
-    check("[dns]\n", &["dns.zone: missing; add [[dns.zone]] with name and servers"]);
+    check("[dns]\n", &["dns.zone: missing; add a [[dns.zone]] section with `name` and `servers`"]);
     check(
         "[[dns.key]]\nname = \"k\"\nsecret = \"hid den\"\n[[dns.zone]]\nname = \"z\"\nservers = []\n",
         &[
-            "dns.key[0].secret: is not base64; use the secret as printed by tsig-keygen or keymgr",
+            "dns.key[0].secret: the secret is not valid base64; enter it exactly as printed by tsig-keygen or keymgr",
             "dns.zone[0].servers: must list at least one server",
         ],
     );
@@ -140,8 +140,8 @@ fn what_is_wrong_is_said_and_never_a_secret() {
     check(
         "[[dns.zone]]\nname = \"z\"\nservers = [\"ns\"]\n[[dns.zone]]\nname = \"Z.\"\nservers = [\"::1\"]\n",
         &[
-            "dns.zone[0].servers[0]: `ns` is not an address; for example, \"192.0.2.53\" or \"192.0.2.53:53\"",
-            "dns.zone[1]: is the same zone as dns.zone[0]; merge them",
+            "dns.zone[0].servers[0]: `ns` is not an address; use a value such as \"192.0.2.53\" or \"192.0.2.53:53\"",
+            "dns.zone[1]: this is the same zone as dns.zone[0]; merge them",
         ],
     );
     let zone = |rest: &str| format!("[[dns.zone]]\nname = \"10.in-addr.arpa\"\n{rest}\n");
@@ -155,8 +155,8 @@ fn what_is_wrong_is_said_and_never_a_secret() {
         ]
         .concat(),
         &[
-            "dns.zone[2]: is the same zone on 1.2.3.4:53 as dns.zone[1], but in another VPN; use a separate DNS server for each VPN, or a separate key and view",
-            "dns.zone[4]: is the same zone as dns.zone[0]; merge them",
+            "dns.zone[2]: this zone on 1.2.3.4:53 is also used by dns.zone[1], which is in another VPN; give each VPN its own DNS server, or its own TSIG key and DNS view",
+            "dns.zone[4]: this is the same zone as dns.zone[0]; merge them",
             "dns.zone[4].vpn: `` is not a VPN name; use 1 to 254 ASCII characters",
         ],
     );
@@ -164,7 +164,7 @@ fn what_is_wrong_is_said_and_never_a_secret() {
         check(
             &format!("[[dns.zone]]\nname = \"{name}\"\nservers = [\"::1\"]\n"),
             &[
-                "dns.zone[0]: does not end on an octet boundary; use a name such as \"2.0.192.in-addr.arpa\", or set `prefix`",
+                "dns.zone[0]: the zone name does not correspond to a prefix on an octet boundary; use a name such as \"2.0.192.in-addr.arpa\", or set `prefix`",
             ],
         );
     }
@@ -195,7 +195,7 @@ fn a_file_that_is_shown_has_no_secret_in_it() {
     assert!(!clear.contains("c2VjcmV0") && !clear.contains("b3RoZXI="), "{clear}");
     assert!(clear.contains("secret = \"…\"") && clear.contains("hmac-sha512"));
     let error = network("n.toml", &clear).expect_err("the secrets are not in it").to_string();
-    assert!(error.contains("dns.key[0].secret: refers to"), "{error}");
+    assert!(error.contains("dns.key[0].secret: this placeholder refers to"), "{error}");
     let both =
         format!("{DNS}\n[[leasequery.secret]]\nid = 1\nprotocol = \"token\"\nsecret = \"x7\"\n");
     let clear = without_secrets(&both);
@@ -234,5 +234,5 @@ fn a_zone_in_ip6_arpa_has_pointers_and_no_names_of_clients() {
     assert_eq!(zone_of("2001:db9::1"), None);
     assert_eq!(dns.forward_zone(VpnNumber::GLOBAL, &[b"\x01a", &zone.name[..]].concat()), None);
     let refused = network("n.toml", &with_zone("db8.2001.ip6.arpa")).expect_err("no nibbles");
-    assert!(refused.to_string().contains("does not cover an IPv6 prefix"), "{refused}");
+    assert!(refused.to_string().contains("does not correspond to an IPv6 prefix"), "{refused}");
 }

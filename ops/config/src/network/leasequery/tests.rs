@@ -155,11 +155,13 @@ fn limits_and_dialects_are_checked() {
     check("first_query_timeout = \"0s\"", &["2 first_query_timeout: must not be 0"]);
     check(
         "max_connections = 3\nmax_connections_per_requestor = 4",
-        &["3 max_connections_per_requestor: 4 is above max_connections, which is 3"],
+        &["3 max_connections_per_requestor: 4 exceeds max_connections (3)"],
     );
     check(
         "dialects = []",
-        &["2 dialects: is empty; list \"rfc\", \"draft\" or both, or remove [leasequery]"],
+        &[
+            "2 dialects: the list is empty; specify \"rfc\", \"draft\" or both, or remove [leasequery]",
+        ],
     );
     check(
         "permitted_options = [\"colour\", 255]",
@@ -171,12 +173,14 @@ fn limits_and_dialects_are_checked() {
     check(
         "authentication_required = true",
         &[
-            "2 authentication_required: no requestor can authenticate without a secret; add at least one [[leasequery.secret]]",
+            "2 authentication_required: authentication is required, but no secret is configured; add at least one [[leasequery.secret]]",
         ],
     );
     check(
         "[leasequery.active]\ninsecure = true",
-        &["3 active.insecure: has no effect without enabled = true; enable it or remove this key"],
+        &[
+            "3 active.insecure: this key has no effect while active leasequery is disabled; set enabled = true or remove this key",
+        ],
     );
     check(
         "[leasequery.active]\nsecure = true",
@@ -191,20 +195,19 @@ fn requestors_and_secrets_are_checked_and_no_secret_is_repeated() {
         "dialects = [\"rfc\"]\n[[leasequery.requestor]]\nprefix = \"10.0.0.0/8\"\n\
          dialect = \"draft\"\nqueries = [\"name\"]\nsecret_ids = [5]\ncertificate_name = \"\"",
         &[
-            "5 requestor[0].dialect: is not among leasequery.dialects; add it there or remove it \
-             here",
+            "5 requestor[0].dialect: this dialect is not listed in leasequery.dialects; add it there or remove it here",
             "6 requestor[0].queries[0]: `name` is not a query type; use one of ip, mac, client_id, \
              remote_id, relay_id, all, active",
             "7 requestor[0].secret_ids[0]: there is no [[leasequery.secret]] with id = 5",
-            "8 requestor[0].certificate_name: must not be empty; remove it to accept any name",
+            "8 requestor[0].certificate_name: must not be empty; remove this key to accept any certificate name",
         ],
     );
     let twice = "[[leasequery.requestor]]\nprefix = \"10.0.0.0/8\"\n";
     check(
         &format!("{twice}{twice}queries = []"),
         &[
-            "4 requestor[1]: 10.0.0.0/8 is already used by leasequery.requestor[0]; merge them",
-            "6 requestor[1].queries: is empty; remove it to permit all query types",
+            "4 requestor[1]: 10.0.0.0/8 is already used by leasequery.requestor[0]; merge the two entries",
+            "6 requestor[1].queries: the list is empty; remove this key to permit all query types",
         ],
     );
     let secret = "[[leasequery.secret]]\nid = 1\nprotocol = \"token\"\nsecret = \"a\"\n";
@@ -216,7 +219,7 @@ fn requestors_and_secrets_are_checked_and_no_secret_is_repeated() {
         "[[leasequery.secret]]\nid = 1\nprotocol = \"md5\"\nsecret = \"0xhush\"\n",
         &[
             "4 secret[0].protocol: `md5` is not a protocol; use \"token\" or \"delayed\"",
-            "5 secret[0].secret: is empty, or not hexadecimal after \"0x\"; use text or an even number of hex digits",
+            "5 secret[0].secret: the secret is empty or is not valid hexadecimal; use text, or \"0x\" followed by an even number of hex digits",
         ],
     );
 }
@@ -240,34 +243,34 @@ fn numbers_that_are_taken_are_refused_unless_forced() {
     refused(
         "lease_query = 10",
         &[
-            "3 numbers.lease_query: 10 is also DHCPLEASEQUERY in RFC 4388; set the dialect of draft requestors in [[leasequery.requestor]], or choose another number",
+            "3 numbers.lease_query: message type 10 is also DHCPLEASEQUERY in RFC 4388; choose another number, or set dialect = \"draft\" in [[leasequery.requestor]] for each requestor that uses the draft protocol",
         ],
         false,
     );
     refused(
         "status_code = 92",
         &[
-            "3 numbers.status_code: 92 is also the number of associated_ip; choose another",
-            "3 numbers.status_code: option 92 is in the range that IANA assigns; choose one from 224 to 254, or set force = true",
+            "3 numbers.status_code: 92 is already used for associated_ip; choose another number",
+            "3 numbers.status_code: option 92 is in the range that IANA assigns; choose a code from 224 to 254, or set force = true",
         ],
         true,
     );
     refused(
         "flag_reservation = 0x8000",
         &[
-            "3 numbers.flag_reservation: includes the BROADCAST bit, 0x8000; the usual value is 0x4000",
+            "3 numbers.flag_reservation: the value includes the BROADCAST bit (0x8000); the usual value is 0x4000",
         ],
         false,
     );
     refused(
         "flag_reservation = 3",
-        &["3 numbers.flag_reservation: must be one bit; the usual value is 0x4000"],
+        &["3 numbers.flag_reservation: must have exactly one bit set; the usual value is 0x4000"],
         false,
     );
     // A default further down in the list conflicts with the number in the file.
     refused(
         "lease_data = 235",
-        &["3 numbers.lease_data: 235 is also the number of unknown; choose another"],
+        &["3 numbers.lease_data: 235 is already used for unknown; choose another number"],
         true,
     );
     refused("known = 256", &["3 numbers.known: must be an integer from 1 to 255"], true);

@@ -60,7 +60,8 @@ impl Definitions6 {
         let mut section = item.section()?;
         let name = take_name(&mut section);
         let number = section.need("code", "specify the option code, 1 to 65535");
-        let form = section.need("format", "for example, \"text\" or \"addresses\"");
+        let form =
+            section.need("format", "specify the value format, such as \"text\" or \"addresses\"");
         let enterprise = section.take("enterprise").and_then(|it| it.integer(0..=u32::MAX.into()));
         let enterprise = enterprise.and_then(|number| u32::try_from(number).ok());
         section.finish();
@@ -70,7 +71,7 @@ impl Definitions6 {
         } else if enterprise.is_none() && OptionCode::by_name(&name).is_some() {
             item.fail(format!("another option is already named {name}; choose a different name"));
         } else if self.0.insert((enterprise, name.clone()), (code, format)).is_some() {
-            item.fail(format!("{name} is already defined; remove one"));
+            item.fail(format!("{name} is already defined; remove one of the definitions"));
         }
         Some(())
     }

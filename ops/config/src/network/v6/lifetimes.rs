@@ -38,8 +38,8 @@ impl LifetimeKeys {
             renew.or(rebind).filter(|_| misordered(active.renew, active.rebind).is_some())
         {
             item.fail(
-                "renew must be less than rebind, and must be a duration if rebind is; the \
-                 defaults are 0.5 and 0.8",
+                "renew must be less than rebind, and if rebind is a duration, renew must also be \
+                 a duration; the defaults are 0.5 and 0.8",
             );
         }
         keys
@@ -82,7 +82,10 @@ fn take_within(section: &mut Section<'_>, outer: LifetimeOverrides) -> LifetimeO
         let valid = value::display_lease_time(valid);
         section.fail(
             "preferred",
-            format!("exceeds the valid lifetime of {valid}; lower it or raise `valid`"),
+            format!(
+                "the preferred lifetime exceeds the valid lifetime of {valid}; lower `preferred` \
+                 or raise `valid`"
+            ),
         );
     }
     own
@@ -95,6 +98,6 @@ pub(crate) fn lifetime(text: &str) -> Result<u32, String> {
 pub(super) fn bounded(seconds: u32) -> Result<u32, String> {
     match seconds {
         0..=SECONDS_MAX => Ok(seconds),
-        _ => Err(format!("is too long; use at most \"{LIFETIME_DAYS_MAX}d\"")),
+        _ => Err(format!("the duration is too long; use at most \"{LIFETIME_DAYS_MAX}d\"")),
     }
 }

@@ -66,7 +66,7 @@ fn read_subnet<'a>(
 ) -> Option<(Subnet6, Places<'a>)> {
     let mut section = item.section()?;
     let prefix = section
-        .need("prefix", "for example, prefix = \"2001:db8:1::/64\"")
+        .need("prefix", "add a setting such as prefix = \"2001:db8:1::/64\"")
         .and_then(|item| item.parse(value::routable_prefix6));
     let description = description::read(&mut section);
     let network = section.take("network").and_then(|item| item.text());

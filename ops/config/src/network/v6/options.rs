@@ -25,7 +25,10 @@ pub(crate) fn read(section: Option<Section<'_>>, known: &Definitions6) -> Vec<Op
         let Some((code, values, sending)) = read else { continue };
         for data in values {
             if data.len() > OPTION6_LEN_MAX {
-                item.fail(format!("has {} octets; the limit is {OPTION6_LEN_MAX}", data.len()));
+                item.fail(format!(
+                    "the value is {} octets long; the limit is {OPTION6_LEN_MAX}",
+                    data.len()
+                ));
             }
             let option = OptionValue6 { sending, ..OptionValue6::new(code.0, data) };
             // [V-43] Each enterprise has at most one option 17.
@@ -104,7 +107,11 @@ fn in_long_form(
     };
     let sending = section.take("send").and_then(|item| item.parse(sending)).unwrap_or_default();
     let content = (sending != Sending::Never).then(|| {
-        (section.need("value", "specify text, or hexadecimal after \"0x\""), section.take("format"))
+        (
+            section
+                .need("value", "specify the value as text, or in hexadecimal with a \"0x\" prefix"),
+            section.take("format"),
+        )
     });
     section.finish();
     let code = number.as_ref().map_or(named.map(|(code, _)| code), definitions::code)?;
@@ -152,7 +159,7 @@ fn encode_one(format: Option<Format>, name: &str, item: &ConfigValue<'_>) -> Opt
 /// Reads the sub-options of one enterprise, by the names of their definitions or by number.
 fn enterprise(number: &str, table: &ConfigValue<'_>, known: &Definitions6) -> Option<Vec<u8>> {
     let Ok(enterprise) = number.parse::<u32>() else {
-        table.fail(format!("`{number}` is not an enterprise number; for example, 4491"));
+        table.fail(format!("`{number}` is not an enterprise number; use a value such as 4491"));
         return None;
     };
     let mut found = BTreeMap::new();
@@ -185,13 +192,13 @@ fn enterprise(number: &str, table: &ConfigValue<'_>, known: &Definitions6) -> Op
 
 fn refuse_set_by_server(code: OptionCode, item: &ConfigValue<'_>) -> Option<()> {
     let instead = match code {
-        OptionCode::SERVER_ID => "use the key server_duid",
-        OptionCode::PREFERENCE => "use the key preference in [clients6]",
-        OptionCode::RAPID_COMMIT => "use the key rapid_commit in [clients6]",
-        OptionCode::CLIENT_FQDN => "use the `hostname` key of a reservation",
-        OptionCode::PREFIX_EXCLUDE => "use the key link_subnet in a prefix pool",
+        OptionCode::SERVER_ID => "set `server_duid` instead",
+        OptionCode::PREFERENCE => "set `preference` in [clients6] instead",
+        OptionCode::RAPID_COMMIT => "set `rapid_commit` in [clients6] instead",
+        OptionCode::CLIENT_FQDN => "set `hostname` in a reservation instead",
+        OptionCode::PREFIX_EXCLUDE => "set `link_subnet` in a prefix pool instead",
         _ if code.is_configurable() => return Some(()),
-        _ => "the server sets it automatically; remove it",
+        _ => "the server handles this option automatically, so remove it from the configuration",
     };
     item.fail(format!("option {code} cannot be configured; {instead}"));
     None

@@ -18,7 +18,7 @@ pub(super) fn read<'a>(
     let mut pools = placed(section.take("pools"), |text| range(text).map(AddressPool6::new));
     let mut excluded = placed(section.take("exclude"), value::range6);
     for mut table in listed(section.take("pool")).filter_map(|item| item.section()) {
-        let item = table.need("range", "for example, range = \"2001:db8:1::/80\"");
+        let item = table.need("range", "add a setting such as range = \"2001:db8:1::/80\"");
         excluded.append(&mut placed(table.take("exclude"), value::range6));
         let rules = take_rules(&mut table, layer);
         table.finish();
@@ -53,13 +53,16 @@ fn range(text: &str) -> Result<Range6, String> {
 
 fn check(prefix: Prefix6, pools: &Placed<'_, AddressPool6>, excluded: &Placed<'_, Range6>) {
     for (pool, item) in pools.iter().filter(|(pool, _)| !prefix.range().covers(&pool.range)) {
-        item.fail(format!("{} is not inside {prefix}; correct one of them", pool.range));
+        item.fail(format!(
+            "{} is not inside {prefix}; correct the pool range or the subnet prefix",
+            pool.range
+        ));
     }
     overlaps(pools.iter().map(|(pool, item)| (VpnNumber::GLOBAL, pool.range, item)), "merge them");
     for (range, item) in excluded {
         let next = pools.get(pools.partition_point(|(pool, _)| pool.range.last < range.first));
         if next.is_none_or(|(pool, _)| range.last < pool.range.first) {
-            item.fail(format!("{range} is not in any pool of {prefix}; remove it"));
+            item.fail(format!("{range} is not in any pool in {prefix}; remove it from `exclude`"));
         }
     }
 }

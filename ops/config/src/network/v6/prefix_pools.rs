@@ -33,10 +33,13 @@ impl<'a> PrefixPools<'a> {
     fn add(&mut self, item: ConfigValue<'a>, cluster: &Layer<'a>) -> Option<()> {
         let mut section = item.section()?;
         let name = section
-            .need("name", "specify the name that subnets list in prefix_pools")
+            .need(
+                "name",
+                "specify a name for the pool, so that subnets can list it in `prefix_pools`",
+            )
             .and_then(|item| item.parse(description::name));
         let prefix = section
-            .need("prefix", "for example, prefix = \"2001:db8:100::/40\"")
+            .need("prefix", "add a setting such as prefix = \"2001:db8:100::/40\"")
             .and_then(|item| item.parse(whole_pool));
         let length = section.need("length", "specify the delegated prefix length, such as 56");
         let vpn = section.take("vpn").and_then(|item| cluster.vpns.read(&item));
@@ -76,14 +79,15 @@ impl<'a> PrefixPools<'a> {
             let Some(&position) = self.by_name.get(name) else {
                 let suggestion = item.suggestion(name, self.by_name.keys().map(String::as_str));
                 item.fail(format!(
-                    "no prefix pool has the name {name}; {suggestion}add a [[prefix_pool]] for it"
+                    "there is no prefix pool named {name}; {suggestion}add a [[prefix_pool]] for \
+                     it"
                 ));
                 return None;
             };
             let (pool, _) = &self.sorted[position? as usize];
             if pool.vpn != *vpn {
                 item.fail(format!(
-                    "{name} is in a different VPN from this subnet; use the same vpn for both"
+                    "{name} is in a different VPN from this subnet; use the same VPN for both"
                 ));
             } else if !seen.insert(position) {
                 item.fail(format!("{name} is listed twice; remove one"));
@@ -104,12 +108,15 @@ impl<'a> PrefixPools<'a> {
             let mut links = on_link(settings, pool.vpn.number(), pool.prefix);
             if let Some(link) = links.find(|link| pool.overlaps(link.range())) {
                 item.fail(format!(
-                    "would delegate {link}, which is the prefix of a subnet; add exclude = \
-                     [\"{link}\"]"
+                    "this pool would delegate {link}, which is the prefix of a subnet; add \
+                     exclude = [\"{link}\"]"
                 ));
             }
             if !used.contains(&position) {
-                item.warn(format!("is unused until a subnet lists {} in prefix_pools", pool.name));
+                item.warn(format!(
+                    "this pool is unused until a subnet lists {} in `prefix_pools`",
+                    pool.name
+                ));
             }
         }
     }
@@ -133,7 +140,7 @@ fn delegated_ranges(pool: Prefix6, length: u8, excluded: &Placed<'_, Range6>) ->
     let mut cuts = Vec::new();
     for (range, item) in excluded {
         if !pool.range().covers(range) {
-            item.fail(format!("{range} is not inside {pool}; remove it"));
+            item.fail(format!("{range} is not inside {pool}; remove it from `exclude`"));
         }
         let [first, last] = [range.first, range.last].map(|end| Prefix6::new(end, length));
         cuts.push(Range6 { first: first.address, last: last.last() });
@@ -144,7 +151,10 @@ fn delegated_ranges(pool: Prefix6, length: u8, excluded: &Placed<'_, Range6>) ->
 
 fn subnet_number(item: &ConfigValue<'_>, length: u8) -> Option<u64> {
     if length == 64 {
-        item.fail("would exclude the client's whole /64; remove it, or use a shorter length");
+        item.fail(
+            "this setting would exclude the client's entire /64; remove it, or delegate a \
+             shorter prefix",
+        );
         return None;
     }
     item.integer(0..=u64::MAX >> length)

@@ -20,12 +20,12 @@ pub(super) fn read(item: &ConfigValue<'_>, known: &Definitions6) -> Option<Reser
     keys.extend(section.take("duid").map(|item| item.parse(duid)));
     section.finish();
     if own_address.is_none() && own_prefix.is_none() {
-        item.fail("reserves nothing; set address, prefix or both");
+        item.fail("the reservation has no address or prefix; set `address`, `prefix` or both");
     }
     if keys.len() != 1 {
         item.fail(format!(
-            "has {} client identifiers; specify exactly one of mac, duid, circuit-id, remote-id, \
-             subscriber-id, relay-id",
+            "the reservation has {} client identifiers; specify exactly one of mac, duid, \
+             circuit-id, remote-id, subscriber-id, relay-id",
             keys.len()
         ));
     }
@@ -71,7 +71,8 @@ pub fn obstacle(settings: &Settings6, vpn: VpnNumber, lease: Prefix6) -> Option<
     if let Some(pool) = pools.find(|pool| pool.length != lease.len && pool.overlaps(lease.range()))
     {
         return Some(format!(
-            "{lease} overlaps the prefix pool {}, which delegates /{}; exclude it from that pool",
+            "{lease} overlaps the prefix pool {}, which delegates /{} prefixes; exclude it from \
+             that pool",
             pool.name, pool.length
         ));
     }
@@ -93,11 +94,15 @@ pub(super) fn check(
         let (vpn, mut by_key) = (subnet.vpn.number(), BTreeMap::new());
         for (reservation, item) in &places.reservations {
             if let Some(address) = reservation.address.filter(|it| !subnet.prefix.contains(*it)) {
-                item.fail(format!("{address} is not inside {}; correct it", subnet.prefix));
+                item.fail(format!(
+                    "{address} is not inside {}; choose an address in that subnet",
+                    subnet.prefix
+                ));
             }
             if let Some(first) = by_key.insert(&reservation.key, &item.path) {
                 item.fail(format!(
-                    "{} already has a reservation in this subnet, {first}; merge them",
+                    "{} already has a reservation in this subnet ({first}); merge the two \
+                     reservations",
                     reservation.key
                 ));
             }

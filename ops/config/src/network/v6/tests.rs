@@ -155,7 +155,7 @@ fn options_are_read_by_name_code_and_definition() {
     check("ntp-servers = ['::1']", "did you mean `ntp-server`?");
     refused("[options]\ndns-servers = ['::1']", "`domain-name-servers`? this is a DHCPv6 option");
     check("x = { code = 3, value = 'a' }", "ia-na cannot be configured");
-    check("preference = 255", "use the key preference");
+    check("preference = 255", "set `preference`");
     check(&format!("x = {{ code = 999, value = '{}' }}", "a".repeat(70_000)), "the limit is");
 }
 
@@ -166,7 +166,7 @@ fn mistakes_of_subnets_are_named() {
     refused("[[subnet6]]\nprefix = '2001:db8::1/64'", "use \"2001:db8::/64\"");
     refused("[[subnet6]]\nprefix = 'fe80::/64'", "link-local");
     refused("[[subnet]]\nprefix = '2001:db8::/64'", "[[subnet6]]");
-    check(SUBNET, "overlaps 2001:db8:1::/64 of subnet6[0]");
+    check(SUBNET, "overlaps 2001:db8:1::/64 in subnet6[0]");
     check(
         "pools = ['2001:db8:1::/48']",
         "n.toml:3: subnet6[0].pools[0]: 2001:db8:1::/48 is not inside one /64",
@@ -179,11 +179,17 @@ fn mistakes_of_subnets_are_named() {
     check("lease.renew = 0.9", "renew must be less than rebind");
     check("clients.hold = '1d'", "add identify_by");
     check("clients.identify_by = 'line'", "\"subscriber-id\" or \"interface-id\"");
-    check(&format!("relays = ['2001:db8:2::1']\n{OTHER}"), "also selects 2001:db8:2::/64");
-    check(&format!("interface_ids = ['a']\n{OTHER}interface_ids = ['a']"), "a also selects");
+    check(
+        &format!("relays = ['2001:db8:2::1']\n{OTHER}"),
+        "is also mapped to subnet 2001:db8:2::/64",
+    );
+    check(
+        &format!("interface_ids = ['a']\n{OTHER}interface_ids = ['a']"),
+        "a is also mapped to subnet",
+    );
     check(
         &format!("network = 'n'\n{OTHER}network = 'n'\nclients.mac_from = []"),
-        "same identify_by",
+        "same `identify_by`",
     );
     check(
         "network = 'n'\nvpn = 'red'\n[[subnet]]\nprefix = '10.0.0.0/8'\nnetwork = 'n'",
@@ -218,11 +224,11 @@ fn reservations_never_overlap() {
             .map(|(n, keys)| format!("[[subnet6.reservation]]\nduid = '0:2:{n}'\n{keys}\n"));
         refused(&format!("{POOL}{SUBNET}{}", tables.collect::<String>()), expected);
     };
-    check(&[""], "reserves nothing");
+    check(&[""], "has no address or prefix");
     check(&["address = '2001:db8:1::'"], "reserved interface identifier");
     check(&["address = '2001:db8:2::1'"], "is not inside");
     check(&["address = '2001:db8:1::1'\nremote-id = 'a'"], "has 2 client identifiers");
-    check(&["address = '2001:db8:1::1'"; 2], "of subnet6[0].reservation[0]; remove one");
+    check(&["address = '2001:db8:1::1'"; 2], "in subnet6[0].reservation[0]; remove one");
     check(&["prefix = '2001:db8:9::/80'"], "must be /16 to /64");
     check(&["prefix = '2001:db8:100::/48'"], "which delegates /56");
     check(&["prefix = '2001:db8:1::/48'"], "overlaps the subnet");
@@ -240,7 +246,10 @@ fn a_class_is_for_ipv4_unless_it_says_otherwise() {
     let own =
         &read(&class("family = 'ipv6'\nprefixes = 5\naddresses_per_line = 2")).classes[0].ipv6;
     assert_eq!((own.prefixes.total, own.addresses.per_line), (Some(5), Some(2)));
-    refused(&(class("") + POOL + "classes = ['c']"), "applies only to the other address family");
+    refused(
+        &(class("") + POOL + "classes = ['c']"),
+        "does not apply to this pool's address family",
+    );
     let expression = "link-address in [2001:db8::/48, 2001:db8::5] or exists relay6.interface-id";
     let settings =
         read(&class(&format!("family = 'all'\nmatch = '{expression}'\nlease6.valid = '1m'")));
@@ -284,9 +293,9 @@ fn a_server_may_have_only_dhcp6() {
     };
     let config = member("listen = ['[::]:547']\ninterfaces = ['eth1']").unwrap();
     assert!(config.dhcp.is_none() && config.dhcp6.is_some_and(|it| it.interfaces == ["eth1"]));
-    assert!(member("listen = []").unwrap_err().contains("has no address or interface"));
+    assert!(member("listen = []").unwrap_err().contains("no address or interface"));
     assert!(member("listen = ['[::1]:546']").unwrap_err().contains("the client port"));
-    assert!(member("listen = ['[::1]:547', '[::]:547']").unwrap_err().contains("both be bound"));
+    assert!(member("listen = ['[::1]:547', '[::]:547']").unwrap_err().contains("listen on both"));
 }
 
 proptest! {

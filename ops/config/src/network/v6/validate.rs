@@ -36,8 +36,8 @@ fn one_link(subnet: &Subnet6, other: &Subnet6, selector: &str, item: &ConfigValu
         && (subnet.network.is_none() || subnet.network != other.network)
     {
         item.fail(format!(
-            "{selector} also selects {}, which is on another link; remove it, or put both subnets \
-             in the same network",
+            "{selector} is also mapped to subnet {}, which is on another link; remove this \
+             entry, or put both subnets in the same shared network",
             other.prefix
         ));
     }
@@ -53,8 +53,8 @@ fn links(settings: &Settings, places: &[Places<'_>]) {
         let Some(network) = &subnet.network else { continue };
         if **vpns.entry(network).or_insert(&subnet.vpn) != subnet.vpn {
             places.subnet.fail(format!(
-                "{} is in a different VPN from the rest of network {network}; use the same vpn, \
-                 or separate networks",
+                "{} is in a different VPN from the rest of shared network {network}; put the \
+                 subnets in the same VPN or in separate shared networks",
                 subnet.prefix
             ));
         }
@@ -62,7 +62,8 @@ fn links(settings: &Settings, places: &[Places<'_>]) {
         let (own, other) = (&subnet.clients, &first.clients);
         if own.identify_by != other.identify_by || own.mac_from != other.mac_from {
             places.subnet.fail(format!(
-                "{} is on the same link as {}; both need the same identify_by and mac_from",
+                "{} is on the same link as {}; both subnets must have the same `identify_by` and \
+                 `mac_from` settings",
                 subnet.prefix, first.prefix
             ));
         }
@@ -78,7 +79,7 @@ pub(super) fn overlaps<'i>(
     for (vpn, range, item) in ranges {
         match before {
             Some((other_vpn, other, place)) if other_vpn == vpn && range.first <= other.last => {
-                item.fail(format!("{range} overlaps {other} of {}; {advice}", place.path));
+                item.fail(format!("{range} overlaps {other} in {}; {advice}", place.path));
             }
             _ => before = Some((vpn, range, item)),
         }

@@ -59,7 +59,7 @@ fn what_can_not_be_told_apart_is_refused() {
              vpn = \"{other}\"\n"
         ),
         &[
-            "n.toml:10: dns.zone[0].vpn: customer-722382 and customer-539599 of network[0].vpn have the same hash, 6ebb41c2; rename one of them",
+            "n.toml:10: dns.zone[0].vpn: VPNs customer-722382 and customer-539599 (in network[0].vpn) have the same hash (6ebb41c2); rename one of them",
         ],
     );
     let red = "[[subnet]]\nvpn = \"red\"\nprefix =";
@@ -68,20 +68,20 @@ fn what_can_not_be_told_apart_is_refused() {
             "{red} \"10.0.0.0/8\"\n{red} \"10.1.0.0/16\"\n[[subnet]]\nprefix = \"10.1.0.0/24\""
         ),
         &[
-            "n.toml:4: subnet[1]: 10.1.0.0/16 overlaps 10.0.0.0/8 of subnet[0]; subnets must not overlap",
+            "n.toml:4: subnet[1]: 10.1.0.0/16 overlaps 10.0.0.0/8 in subnet[0]; subnets must not overlap",
         ],
     );
     let relay = "relays = [\"10.0.0.1\"]\n";
     check(
         &format!("{red} \"10.1.0.0/16\"\n{relay}{red} \"10.2.0.0/16\"\n{relay}"),
         &[
-            "n.toml:8: subnet[1].relays[0]: 10.0.0.1 is also a relay agent of another link (subnet[0].relays[0]); remove one, or put both subnets in the same network",
+            "n.toml:8: subnet[1].relays[0]: relay agent 10.0.0.1 is also listed for another link (subnet[0].relays[0]); remove one of the entries, or put both subnets in the same shared network",
         ],
     );
     check(
         &format!("{red} \"10.1.0.0/16\"\n{relay}{red} \"10.0.0.0/16\"\n"),
         &[
-            "n.toml:4: subnet[0].relays[0]: 10.0.0.1 is inside 10.0.0.0/16 of subnet[1], which is on another link; remove it, or put both subnets in the same network",
+            "n.toml:4: subnet[0].relays[0]: 10.0.0.1 is inside 10.0.0.0/16 (subnet[1]), which is on another link; remove this relay address, or put both subnets in the same shared network",
         ],
     );
     // The address is in a subnet of the global VPN, which is another one.
@@ -90,7 +90,7 @@ fn what_can_not_be_told_apart_is_refused() {
     check(
         &format!("{pings}[[subnet]]\nprefix = \"10.0.0.0/8\"\n{red} \"10.0.0.0/8\"\n"),
         &[
-            "n.toml:5: subnet[1]: 10.0.0.0/8 is in a VPN, which ping_check cannot reach; set clients = { ping_check = \"0s\" } in the subnet or its network",
+            "n.toml:5: subnet[1]: 10.0.0.0/8 is in a VPN, where ping_check is not supported; set clients = { ping_check = \"0s\" } in the subnet or its shared network",
         ],
     );
     read(&format!("{pings}{red} \"10.0.0.0/8\"\nclients = {{ ping_check = \"0s\" }}\n"));

@@ -95,7 +95,8 @@ impl Importer6<'_, '_> {
                 return self.network.server_duids.extend(parameter::server_duid(statement));
             }
             "subnet" | "pool" | "range" => {
-                let advice = "This statement is for IPv4. Pass that configuration without `-6`.";
+                let advice = "This is a DHCPv4 statement. Import the DHCPv4 configuration file \
+                    without `-6`.";
                 return self.common.report.missing(place, &statement.shown(), advice);
             }
             _ => return self.common.declaration(statement, around),

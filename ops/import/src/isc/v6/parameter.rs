@@ -32,8 +32,8 @@ const IPV4_ONLY: [&str; 15] = [
     "vendor-option-space",
 ];
 const NO_EFFECT: &str = "This setting has no effect on DHCPv6 clients.";
-const ONLY_IN_POOLS: &str = "dhcpd -6 ignores this statement, and refuses clients only in a \
-    `pool6`. To refuse them now, set `known_only` or block the host.";
+const ONLY_IN_POOLS: &str = "`dhcpd -6` ignores this statement, because it denies clients only \
+    inside a `pool6`. To deny these clients in Leasehold, set `known_only` or block the host.";
 
 impl Importer<'_> {
     /// Imports a statement. Those that both families share go to [`Importer::set`].
@@ -43,52 +43,59 @@ impl Importer<'_> {
         scope: &mut Values,
         level: Level,
     ) -> Result<(), String> {
-        let (weight, advice) =
-            match [0, 1, 2].map(|at| statement.word(at)).each_ref().map(|it| &it[..]) {
-                ["preferred-lifetime", ..] => {
-                    scope.ipv6.get_or_insert_default().preferred = Some(seconds(statement)?);
-                    return Ok(());
-                }
-                ["option", _, "code"] => {
-                    self.names.define(statement)?;
-                    (Unneeded, "The values of this option are set by option code.")
-                }
-                ["option", "space" | "dhcp-renewal-time" | "dhcp-rebinding-time", _] => {
-                    return self.set(statement, scope, level);
-                }
-                ["option", "dhcp6.rapid-commit", _] => {
-                    return client(scope, level, "rapid_commit", true.into());
-                }
-                ["option", name, _] if name.contains('.') => {
-                    return self.option6(statement, scope, level);
-                }
-                ["option", ..] | [_, "bootp", _] => (Unneeded, NO_EFFECT),
-                [word, ..] if IPV4_ONLY.contains(&word) => (Unneeded, NO_EFFECT),
-                ["allow" | "deny" | "ignore", "booting" | "unknown-clients" | "unknown", _]
-                | ["boot-unknown-clients", ..] => (Unneeded, ONLY_IN_POOLS),
-                ["dhcpv6-set-tee-times", ..] => {
-                    (Unneeded, "Leasehold includes T1 and T2 in every reply.")
-                }
-                [
-                    "dhcpv6-lease-file-name"
-                    | "dhcpv6-pid-file-name"
-                    | "local-address6"
-                    | "bind-local-address6"
-                    | "ddns-local-address6",
-                    ..,
-                ] => (Unneeded, "Files and addresses are set per server: see member.toml."),
-                ["limit-addrs-per-ia" | "limit-prefs-per-ia" | "prefix-length-mode", ..] => (
-                    Changed,
-                    "Leasehold assigns one lease per IA, and chooses the prefix length that best \
+        let (weight, advice) = match [0, 1, 2]
+            .map(|at| statement.word(at))
+            .each_ref()
+            .map(|it| &it[..])
+        {
+            ["preferred-lifetime", ..] => {
+                scope.ipv6.get_or_insert_default().preferred = Some(seconds(statement)?);
+                return Ok(());
+            }
+            ["option", _, "code"] => {
+                self.names.define(statement)?;
+                (
+                    Unneeded,
+                    "This definition is not needed, because the imported configuration \
+                         refers to the option by its numeric code.",
+                )
+            }
+            ["option", "space" | "dhcp-renewal-time" | "dhcp-rebinding-time", _] => {
+                return self.set(statement, scope, level);
+            }
+            ["option", "dhcp6.rapid-commit", _] => {
+                return client(scope, level, "rapid_commit", true.into());
+            }
+            ["option", name, _] if name.contains('.') => {
+                return self.option6(statement, scope, level);
+            }
+            ["option", ..] | [_, "bootp", _] => (Unneeded, NO_EFFECT),
+            [word, ..] if IPV4_ONLY.contains(&word) => (Unneeded, NO_EFFECT),
+            ["allow" | "deny" | "ignore", "booting" | "unknown-clients" | "unknown", _]
+            | ["boot-unknown-clients", ..] => (Unneeded, ONLY_IN_POOLS),
+            ["dhcpv6-set-tee-times", ..] => {
+                (Unneeded, "Leasehold includes T1 and T2 in every reply.")
+            }
+            [
+                "dhcpv6-lease-file-name"
+                | "dhcpv6-pid-file-name"
+                | "local-address6"
+                | "bind-local-address6"
+                | "ddns-local-address6",
+                ..,
+            ] => (Unneeded, "File paths and local addresses are set per server: see member.toml."),
+            ["limit-addrs-per-ia" | "limit-prefs-per-ia" | "prefix-length-mode", ..] => (
+                Changed,
+                "Leasehold assigns one lease per IA, and chooses the prefix length that best \
                      matches the client's hint.",
-                ),
-                ["use-eui-64" | "persist-eui-64-leases" | "release-on-roam", ..] => (
-                    Changed,
-                    "Addresses are not derived from hardware addresses, and are valid until they \
-                 expire.",
-                ),
-                _ => return self.set(statement, scope, level),
-            };
+            ),
+            ["use-eui-64" | "persist-eui-64-leases" | "release-on-roam", ..] => (
+                Changed,
+                "Leasehold does not derive addresses from MAC addresses (EUI-64), and does \
+                     not release a lease when its client moves to another link.",
+            ),
+            _ => return self.set(statement, scope, level),
+        };
         self.report.add(weight, &statement.place, &statement.shown(), advice);
         Ok(())
     }
@@ -138,8 +145,8 @@ impl Importer<'_> {
             leases.map(|leases| host.ipv6.get_or_insert_default().leases.extend(leases))
         };
         if read.is_none() {
-            let advice = "Hosts cannot have this identifier or address. Complete this host in the host \
-                 file.";
+            let advice = "This identifier or address is not supported in a host reservation. \
+                Edit this host's entry in the host file to supply a supported value.";
             self.report.missing(&part.place, &part.shown(), advice);
         }
     }

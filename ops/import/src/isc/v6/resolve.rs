@@ -13,8 +13,8 @@ use crate::v6::on_links;
 use crate::v6::parameters::{Parameters6, SECONDS_MAX};
 use ops_config_file::value::display_duration;
 
-const NO_CONDITION: &str =
-    "Add a `when` to the pool, or a [[class]] with `family = \"ipv6\"`, for these clients.";
+const NO_CONDITION: &str = "These conditional settings were not imported. Add them to a `when` \
+    entry in the pool, or to a [[class]] with `family = \"ipv6\"`.";
 
 /// Returns what these steps set for all clients. The first one counts most.
 pub(super) fn for_all<'s>(steps: impl Iterator<Item = &'s Step>) -> Parameters6 {
@@ -107,7 +107,7 @@ impl Importer6<'_, '_> {
 
     fn report_conditions(&mut self, steps: &[Step]) {
         for step in steps.iter().filter(|step| !is_for_all(step)) {
-            self.common.report.missing(&step.place, "the settings for some clients", NO_CONDITION);
+            self.common.report.missing(&step.place, "conditional settings", NO_CONDITION);
         }
     }
 
@@ -133,15 +133,17 @@ impl Importer6<'_, '_> {
         let valid = times.default.map(|seconds| seconds.clamp(1, SECONDS_MAX));
         let shown = format!("host {}", host.name);
         if times.renew.or(times.rebind).is_some() || valid.is_none() && own.preferred.is_some() {
-            let advice = "A host has only a valid lifetime; the other times are derived from it. Set it \
-                 with `leasehold host set NAME --lease6 TIME`.";
+            let advice = "Only the valid lifetime can be set per host; the preferred lifetime, \
+                T1 and T2 are derived from it. Set the valid lifetime with `leasehold host set \
+                NAME --lease6 TIME`.";
             report.missing(&host.place, &shown, advice);
         }
         if let Some(valid) = valid
             && (times.default, own.preferred) != (Some(valid), Some(valid.div_ceil(2)))
         {
             let advice = format!(
-                "The leases of this host are valid for {}, and preferred for half of that.",
+                "This host's leases now have a valid lifetime of {} and a preferred lifetime \
+                 half as long.",
                 display_duration(valid.into())
             );
             report.changed(&host.place, &shown, advice);
@@ -167,8 +169,10 @@ impl Importer6<'_, '_> {
             && served.all(|other| other.network.is_some() && other.network == first.network)
         {
             own.subnet = Some(first.prefix);
-            let advice =
-                format!("This Interface-Id now applies only on the link of {}.", first.prefix);
+            let advice = format!(
+                "This Interface-Id now matches only on the link that contains subnet {}.",
+                first.prefix
+            );
             self.common.report.changed(&host.place, &format!("host {}", host.name), advice);
         }
     }

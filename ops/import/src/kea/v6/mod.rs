@@ -131,8 +131,8 @@ impl Importer6<'_, '_> {
                 "ipv6-link-local" => &["link-local"],
                 "client-link-addr-option" | "rfc6939" => &["relay"],
                 _ => {
-                    let advice = "This source of hardware addresses is not supported. Give these hosts a \
-                         `duid` or a `remote-id`.";
+                    let advice = "This method of determining a client's MAC address is not \
+                        supported. Identify the affected hosts by `duid` or `remote-id` instead.";
                     self.common.report.missing(
                         &section.place,
                         &format!("mac-sources: {source}"),
@@ -162,7 +162,7 @@ impl Importer6<'_, '_> {
                     "All clients get the default lifetime, regardless of what they request.";
                 self.common.report.changed(
                     &section.place,
-                    &format!("the limits of {kind}-lifetime"),
+                    &format!("minimum and maximum {kind}-lifetime"),
                     advice,
                 );
             }
@@ -187,8 +187,8 @@ impl Importer6<'_, '_> {
     fn class(&mut self, mut section: KeaObject<'_>) {
         let (name, place) = (section.text("name").unwrap_or_default(), section.place.clone());
         if section.peek("test").is_some_and(|test| test.contains("relay6[0]")) {
-            let advice = "If several relay agents add this value, the one nearest to the client now takes \
-                 precedence.";
+            let advice = "If several relay agents add the option that this class tests, the \
+                value from the relay agent closest to the client is now used.";
             self.common.report.changed(&place, name, advice);
         }
         let mut condition = self.common.class_condition(&mut section, name, true);
@@ -204,8 +204,8 @@ impl Importer6<'_, '_> {
             subnet.pools.iter().map(|pool| &pool.parameters).chain([&subnet.parameters])
         });
         if levels.any(|level| level.options.overlaps(&own.options)) {
-            let advice = "The options of this class now take precedence over those of subnets and pools. \
-                 To prevent that, restrict its `match` with `subnet`.";
+            let advice = "This class's options now take precedence over subnet and pool options. \
+                To prevent that, add a `subnet` condition to the class's `match` expression.";
             self.common.report.changed(&place, name, advice);
         }
         let rules = Vec::from_iter((name == "DROP").then(|| ("ignore", true.into())));
@@ -215,14 +215,15 @@ impl Importer6<'_, '_> {
     }
 
     fn global_host(&mut self, section: KeaObject<'_>) {
-        let (report, shown) = (&mut self.common.report, "a reservation outside of subnets");
+        let (report, shown) = (&mut self.common.report, "a global reservation");
         if self.global_hosts_len == 0 {
-            let advice = "No subnet has `reservations-global`, so this host had no effect.";
+            let advice = "`reservations-global` is not enabled in any subnet, so this \
+                reservation had no effect.";
             return report.unneeded(&section.place, shown, advice);
         }
         if self.global_hosts_len < self.network.subnets.len() {
-            let advice = "This host now applies in all subnets, including those without \
-                 `reservations-global`.";
+            let advice = "This reservation now applies in all subnets, including those without \
+                `reservations-global`.";
             report.changed(&section.place, shown, advice);
         }
         self.host(section, None);

@@ -34,7 +34,8 @@ pub(super) struct Definition {
 impl Importer6<'_, '_> {
     pub(super) fn define(&mut self, mut section: KeaObject<'_>) {
         let name = section.text("name").unwrap_or_default().to_owned();
-        let advice = "The values of this option are set by option code.";
+        let advice = "This definition is not needed, because the imported configuration refers \
+            to the option by its numeric code.";
         self.common.report.unneeded(&section.place, &format!("the definition of {name}"), advice);
         let space = section.text("space").unwrap_or(DHCP6).to_owned();
         let value_type =

@@ -76,7 +76,8 @@ impl Importer6<'_, '_> {
             self.common.required.places.entry(name).or_default().push(here);
         }
         if !link.guards.is_empty() {
-            let advice = "The class of this subnet now limits only its pools, and not its hosts and options.";
+            let advice = "This subnet's client class now restricts only access to its pools. \
+                Reservations and options apply regardless of class.";
             self.common.report.changed(&subnet.place, &format!("subnet {prefix}"), advice);
         }
         for key in ["pools", "pd-pools"] {
@@ -86,7 +87,7 @@ impl Importer6<'_, '_> {
         }
         self.each(&mut section, "reservations", |this, host| match link.ignores_own_hosts {
             true => {
-                let advice = "`reservations-in-subnet` is off, so this host had no effect.";
+                let advice = "`reservations-in-subnet` is off, so this reservation had no effect.";
                 this.common.report.unneeded(&host.place, "a reservation", advice);
             }
             false => this.host(host, Some(&subnet)),
@@ -115,7 +116,8 @@ impl Importer6<'_, '_> {
                 pool.link_subnet = Some((address.to_bits() >> 64) as u64 & (u64::MAX >> length));
             }
             (Some(excluded), _) => {
-                let advice = "Only one /64 of each prefix can be excluded. Set `link_subnet`.";
+                let advice = "Only a single /64 can be excluded from each delegated prefix. \
+                    Select it with `link_subnet`.";
                 self.common.report.missing(
                     &pool.place,
                     &format!("excluded-prefix {excluded}"),
@@ -124,7 +126,8 @@ impl Importer6<'_, '_> {
             }
         }
         for name in required(&mut section) {
-            let advice = "A class cannot be limited to a pool. Set its options in the pool.";
+            let advice = "A class cannot be limited to a pool. Set the class's options directly \
+                in the pool.";
             self.common.report.missing(&pool.place, &format!("class {name}"), advice);
         }
         let admitted = admitted(&[levels, &guards(&mut section)].concat());
