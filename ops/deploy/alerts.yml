@@ -40,7 +40,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "No DHCP server is serving clients, or Prometheus cannot reach the active servers"
-          action: "Start the servers, and run `leasehold status` on each. If they are serving, check the Prometheus targets."
+          action: "Start the servers, and run `leasehold status` on each. If they are already serving clients, check the Prometheus targets."
           description: "Clients cannot get or renew leases."
           page: docs/operate/monitoring.md#leaseholdnoserverserving
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnoserverserving
@@ -50,7 +50,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is not responding"
-          action: "Check the member's log. The other servers serve its clients if the cluster has a quorum."
+          action: "Check the member's log. If the cluster still has a quorum, the other servers are serving this member's clients."
           description: "The member is down or cannot be scraped. Redundancy is reduced."
           page: docs/operate/monitoring.md#leaseholdmemberdown
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdmemberdown
@@ -75,7 +75,7 @@ groups:
         annotations:
           summary: "Member {{ $labels.member }} has been drained for more than two hours"
           action: "When the maintenance is finished, run `leasehold cluster undrain {{ $labels.member }}`."
-          description: "A drained server does not take over if another one fails. A pair has no failover while one server is drained."
+          description: "A drained server will not take over if another server fails. A pair has no failover while one server is drained."
           page: docs/operate/monitoring.md#leaseholdmemberdrained
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdmemberdrained
       - alert: LeaseholdNotRedundant
@@ -88,8 +88,8 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Some clients would lose service if one member stopped"
-          action: "Run `leasehold status` to identify the member, then `leasehold cluster can-stop NAME` for the next step."
-          description: "All members are running, but a relay agent, an address family or a pool depends on a single member."
+          action: "Run `leasehold status` to find out which member is the single point of failure, then run `leasehold cluster can-stop NAME` for advice."
+          description: "All members are running, but only one of them can serve a particular relay agent, pool or protocol (DHCPv4 or DHCPv6)."
           page: docs/operate/monitoring.md#leaseholdnotredundant
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnotredundant
       - alert: LeaseholdNoQuorum
@@ -98,7 +98,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The cluster has no quorum"
-          action: "Restore the missing members or their network. Until then, leases last for at most `cluster.mclt`."
+          action: "Start the missing members, or restore connectivity to them. Until then, lease times are limited to `cluster.mclt`."
           description: "Clients get short leases, and configuration changes are refused. Only a pair without a witness can serve without a quorum indefinitely."
           page: docs/operate/monitoring.md#leaseholdnoquorum
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnoquorum
@@ -108,8 +108,8 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is serving without a quorum"
-          action: "Check the network between the members. This server's new leases are short, and not replicated yet."
-          description: "The server grants short leases that are stored only on its own disk."
+          action: "Check the network between the members. Until it reconnects, this server grants only short leases and cannot replicate them."
+          description: "The server is granting short leases that are stored only on its own disk."
           page: docs/operate/monitoring.md#leaseholdisolated
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdisolated
       - alert: LeaseholdIsolatedServiceEnds
@@ -120,7 +120,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} will stop serving clients in {{ $value | humanizeDuration }}"
           action: "Start or reconnect the other members before this server stops serving."
-          description: "Clients that reach only this server are about to lose service."
+          description: "Clients that can reach only this server are about to lose service."
           page: docs/operate/monitoring.md#leaseholdisolatedserviceends
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdisolatedserviceends
       - alert: LeaseholdPartnerMayServe
@@ -129,8 +129,8 @@ groups:
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} started without its partner, which may be serving separately"
-          action: "Run `leasehold status` on both servers. If the partner serves in mode `sole`, stop the server that raised this alert."
+          summary: "{{ $labels.instance }} started without its partner, which may be serving clients independently"
+          action: "Run `leasehold status` on both servers. If the partner is running in `sole` mode, stop the server that raised this alert."
           description: "If both servers are running, two clients may get the same address."
           page: docs/operate/monitoring.md#leaseholdpartnermayserve
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdpartnermayserve
@@ -139,8 +139,8 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has detected a separate running copy of its cluster"
-          action: "Run `leasehold status` on this member, and shut down the side that should not serve."
-          description: "Both clusters allocate from the same pools, so two clients may get the same address."
+          action: "Run `leasehold status` on this member. Decide which copy of the cluster to keep, and shut down the other."
+          description: "Two copies of the cluster are allocating addresses from the same pools, so two clients may get the same address."
           page: docs/operate/monitoring.md#leaseholdsecondcluster
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdsecondcluster
       - alert: LeaseholdJournalGrows
@@ -148,9 +148,9 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has granted {{ $value }} leases that are not replicated"
+          summary: "{{ $labels.instance }} has granted {{ $value }} leases that have not been replicated"
           action: "Reconnect the server to the other members, and do not delete its data directory."
-          description: "These leases are lost if the disk of this server fails."
+          description: "If this server's disk fails, the records of its unreplicated leases will be lost."
           page: docs/operate/monitoring.md#leaseholdjournalgrows
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdjournalgrows
       - alert: LeaseholdSilent
@@ -159,17 +159,17 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is not serving clients: {{ $labels.reason }}"
-          action: "Run `leasehold cluster status` on this member for the cause and the next step."
-          description: "The member answers no DHCP requests. Any other servers take over its clients."
+          action: "Run `leasehold cluster status` on this member to see the cause and how to fix it."
+          description: "The member is not answering DHCP requests. If the cluster has other servers, they will take over its clients."
           page: docs/operate/monitoring.md#leaseholdsilent
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdsilent
       - alert: LeaseholdDiskFailed
         expr: leasehold_silent{reason="disk failed"} == 1
         labels: { severity: warning }
         annotations:
-          summary: "The disk of {{ $labels.instance }} is failing writes, so it is not serving clients"
+          summary: "{{ $labels.instance }} cannot write to its disk and is not serving clients"
           action: "If the disk is full, free some space. Otherwise, repair the disk and restart the member."
-          description: "The member cannot store leases. Any other servers take over its clients."
+          description: "The member cannot store leases. If the cluster has other servers, they will take over its clients."
           page: docs/operate/monitoring.md#leaseholddiskfailed
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddiskfailed
       - alert: LeaseholdFilesDamaged
@@ -177,7 +177,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has quarantined damaged files"
-          action: "Check the member's log and disk. Then delete the contents of `damaged` in its data directory."
+          action: "Check the member's log and disk. Then empty the `damaged` subdirectory of its data directory."
           description: "The member has quarantined corrupt files. Its disk or memory may be failing."
           page: docs/operate/monitoring.md#leaseholdfilesdamaged
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdfilesdamaged
@@ -187,8 +187,8 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The last scheduled backup is {{ $value | humanizeDuration }} old"
-          action: "Read `journalctl -u leasehold-backup` on the server that takes the backups."
-          description: "If all members are lost, so are the leases and changes since that backup."
+          action: "Check `journalctl -u leasehold-backup` on the server that takes the backups."
+          description: "If all members lose their data, leases and configuration changes made since the last backup cannot be recovered."
           page: docs/operate/monitoring.md#leaseholdbackupoverdue
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdbackupoverdue
       - alert: LeaseholdDiskSlow
@@ -198,9 +198,9 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "The disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} for a write"
-          action: "Find out what else uses the disk. Clients wait for each write."
-          description: "Slow writes delay every lease. The member stops serving while a write takes more than 1 second."
+          summary: "Disk writes on {{ $labels.instance }} are taking {{ $value | humanizeDuration }}"
+          action: "Check whether other processes are loading the disk. Each lease must be written to disk before the client gets a reply."
+          description: "Slow writes delay every lease. The member stops serving clients whenever a write has been pending for more than 1 second."
           page: docs/operate/monitoring.md#leaseholddiskslow
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddiskslow
       - alert: LeaseholdDiskNearlyFull
@@ -208,9 +208,9 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "The disk of {{ $labels.instance }} has {{ $value | humanize1024 }}B left"
-          action: "Free some disk space. A member with a full disk stops serving."
-          description: "The member stops serving when its disk is full."
+          summary: "{{ $labels.instance }} has only {{ $value | humanize1024 }}B of free disk space left"
+          action: "Free some disk space. A member with a full disk stops serving clients."
+          description: "The member will stop serving clients if its disk fills up."
           page: docs/operate/monitoring.md#leaseholddisknearlyfull
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddisknearlyfull
       - alert: LeaseholdNoContact
@@ -234,9 +234,9 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "Only one of {{ $labels.instance }} and member {{ $labels.peer }} can connect to the other"
+          summary: "Connections between {{ $labels.instance }} and member {{ $labels.peer }} can be opened in only one direction"
           action: "Run `leasehold cluster status` to see which direction fails. Check `peer.advertise` and the firewall."
-          description: "Clients are served, but the next leader election may fail."
+          description: "Clients are still being served, but the next leader election may fail."
           page: docs/operate/monitoring.md#leaseholdonewaycontact
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdonewaycontact
       - alert: LeaseholdMemberFarAway
@@ -245,7 +245,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The round-trip time between two members is {{ $value | humanizeDuration }}"
-          action: "Run `leasehold cluster status` to identify the members. A cluster supports a round-trip time of at most 200 ms."
+          action: "Run `leasehold cluster status` to identify the affected members. A cluster supports a round-trip time of at most 200 ms."
           description: "Replies to clients are slow, and a failover may not succeed."
           page: docs/operate/monitoring.md#leaseholdmemberfaraway
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdmemberfaraway
@@ -254,9 +254,9 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "Large messages from member {{ $labels.peer }} reach {{ $labels.instance }} too slowly"
+          summary: "The network link from member {{ $labels.peer }} to {{ $labels.instance }} is too slow"
           action: "Run `leasehold cluster status` on the receiving member to see the transfer rate. A cluster needs at least 1 Mbit/s."
-          description: "Snapshots and large configuration changes delay replication."
+          description: "Replication is delayed whenever a snapshot or a large configuration change is sent over the slow link."
           page: docs/operate/monitoring.md#leaseholdlinkslow
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdlinkslow
       - alert: LeaseholdClockSkew
@@ -265,7 +265,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The clocks of two members are {{ $value | humanizeDuration }} apart"
-          action: "Run `leasehold cluster status` to identify the members, and check their time synchronization."
+          action: "Run `leasehold cluster status` to identify the affected members, and check their time synchronization."
           description: "Leases are not affected, but timestamps in logs and in the lease history are unreliable."
           page: docs/operate/monitoring.md#leaseholdclockskew
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdclockskew
@@ -273,7 +273,7 @@ groups:
         expr: leasehold_certificate_end_seconds - time() < 14 * 86400
         labels: { severity: warning }
         annotations:
-          summary: "The {{ $labels.port }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          summary: "The {{ $labels.port }} certificate on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           action: "Replace the certificate file shown by `leasehold cluster status`, and run `systemctl reload leasehold`."
           description: "API clients or leasequery requestors will reject the certificate once it expires."
           page: docs/operate/monitoring.md#leaseholdcertificateends
@@ -285,7 +285,7 @@ groups:
         annotations:
           summary: "Subnet {{ $labels.subnet }}{{ with $labels.vpn }} in VPN {{ . }}{{ end }} has {{ $value | humanizePercentage }} of its addresses left"
           action: "Add a pool to the subnet, or shorten the lease times."
-          description: "New clients get no address once the pools of this subnet are exhausted."
+          description: "New clients will not get an address once this subnet's pools are exhausted."
           page: docs/operate/monitoring.md#leaseholdpoolnearlyfull
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdpoolnearlyfull
       - alert: LeaseholdNoAddress
@@ -294,13 +294,13 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: >-
-            Clients get no address because their pools are full
+            Clients cannot get an address because their pools are exhausted
             {{- range $i, $full := printf "leasehold:subnet_full_pools{cluster=%q}" $labels.cluster | query | sortByLabel "subnet" }}
             {{- if eq $i 0 }}: {{ else if lt $i 10 }}, {{ else if eq $i 10 }} and more{{ end }}
             {{- if lt $i 10 }}{{ $full.Labels.subnet }}{{ with $full.Labels.vpn }} in VPN {{ . }}{{ end }}{{ end }}
             {{- end }}
           action: "Run `leasehold why` to list the affected clients, and add a pool to their subnet."
-          description: "New DHCPv4 clients in these subnets get no lease. Existing leases are renewed."
+          description: "New DHCPv4 clients in the affected subnets cannot get a lease. Existing leases can still be renewed."
           page: docs/operate/monitoring.md#leaseholdnoaddress
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnoaddress
       - alert: LeaseholdClientsUnserved
@@ -308,9 +308,9 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: "Not all clients are served ({{ $labels.kind }})"
-          action: "Run `leasehold status` for the cause and the next step."
-          description: "Some clients get no lease, for a reason other than the configured policy."
+          summary: "Some clients are not being served ({{ $labels.kind }})"
+          action: "Run `leasehold status` to see the cause and how to fix it."
+          description: "Some clients cannot get a lease, even though the configuration allows them one."
           page: docs/operate/monitoring.md#leaseholdclientsunserved
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdclientsunserved
       - alert: LeaseholdDefaultLimitRefuses
@@ -319,9 +319,9 @@ groups:
             or increase(leasehold_dhcp6_default_limit_refusals_total[15m])) > 0
         labels: { severity: warning }
         annotations:
-          summary: "The default limit for {{ $labels.key }} leaves clients without an address"
+          summary: "The default limit for {{ $labels.key }} is preventing clients from getting a lease"
           action: "Find the subscriber line in the `default_limit_reached` log event. If its clients are legitimate, raise the limit."
-          description: "A subscriber line or MAC address has reached a default lease limit, and gets no further leases."
+          description: "A subscriber line or MAC address has reached a default lease limit, and cannot get any more leases."
           page: docs/operate/monitoring.md#leaseholddefaultlimitrefuses
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddefaultlimitrefuses
       - alert: LeaseholdLeaseConflict
@@ -329,8 +329,8 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Two clients have the same address"
-          action: "Run `leasehold lease conflicts` to list both clients. Release the wrong lease, or restart one client."
-          description: "Both clients may have connectivity problems until one gets another address."
+          action: "Run `leasehold lease conflicts` to list both clients. Release one of the two leases, or restart one of the clients."
+          description: "The two clients that share the address may have connectivity problems until one of them gets a different address."
           page: docs/operate/monitoring.md#leaseholdleaseconflict
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdleaseconflict
       - alert: LeaseholdLinkNotServed
@@ -340,7 +340,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is not serving clients on {{ $labels.interface }}"
           action: "See the `interface_not_serving` event in the server's log for the cause."
-          description: "Directly attached clients on this interface depend on the other servers."
+          description: "Directly attached clients on this interface can get leases only from the other servers."
           page: docs/operate/monitoring.md#leaseholdlinknotserved
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdlinknotserved
       - alert: LeaseholdWebhookFails
@@ -350,7 +350,7 @@ groups:
         annotations:
           summary: "The webhook at {{ $labels.host }} is not accepting events"
           action: "See the `hook_failed` event in the leader's log for the cause. Events are queued until their retention period ends."
-          description: "The receiver is missing lease events. DHCP service is not affected."
+          description: "Lease events are not being delivered to the webhook. DHCP service is not affected."
           page: docs/operate/monitoring.md#leaseholdwebhookfails
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdwebhookfails
       - alert: LeaseholdDnsUpdatesFail
@@ -367,7 +367,7 @@ groups:
         annotations:
           summary: "Dynamic DNS updates are failing: {{ $labels.result }}"
           action: "Run `leasehold dns list` to see the affected names, and check the leader's log for the cause."
-          description: "DNS records of clients are missing or outdated. DHCP service is not affected."
+          description: "Some clients' DNS records are missing or outdated. DHCP service is not affected."
           page: docs/operate/monitoring.md#leaseholddnsupdatesfail
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddnsupdatesfail
       - alert: LeaseholdAdminCallsRefused
@@ -375,8 +375,8 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is rejecting admin API requests"
-          action: "Find the caller in the `admin_refused` log event. Issue it a token, or block it in the firewall."
-          description: "A caller has no valid token. It may be misconfigured, or guessing tokens."
+          action: "Find the caller in the `admin_refused` log event. If the caller is legitimate, issue it a token. Otherwise, block it in the firewall."
+          description: "An API client is sending requests without a valid token. It may be misconfigured, or it may be trying to guess a token."
           page: docs/operate/monitoring.md#leaseholdadmincallsrefused
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdadmincallsrefused
 
@@ -407,8 +407,8 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Prefix pool {{ $labels.pool }}{{ with $labels.vpn }} in VPN {{ . }}{{ end }} has {{ $value | humanizePercentage }} of its prefixes left"
-          action: "Add a prefix pool to its subnets, or shorten the valid lifetime."
-          description: "New routers get no delegated prefix once this pool is exhausted."
+          action: "Add another prefix pool to the subnets that use this pool, or shorten the valid lifetime."
+          description: "New routers will not get a delegated prefix once this pool is exhausted."
           page: docs/operate/monitoring.md#leaseholdprefixpoolnearlyfull
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdprefixpoolnearlyfull
       - alert: LeaseholdNoIpv6Lease
@@ -418,9 +418,9 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "DHCPv6 clients get no lease because their pools are full ({{ $labels.reason }})"
+          summary: "DHCPv6 clients cannot get a lease because their pools are exhausted ({{ $labels.reason }})"
           action: "Run `leasehold status` to identify the exhausted pools, and add a pool."
-          description: "New DHCPv6 clients get no address or prefix. Existing leases are renewed."
+          description: "New DHCPv6 clients cannot get an address or prefix. Existing leases can still be renewed."
           page: docs/operate/monitoring.md#leaseholdnoipv6lease
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnoipv6lease
       - alert: LeaseholdFamilyMissing
@@ -430,7 +430,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not serve one of the configured address families"
           action: "Add `[dhcp]` or `[dhcp6]` to the server's member.toml; `leasehold status` shows which section is missing."
-          description: "This server cannot take over the clients of that address family."
+          description: "Either DHCPv4 or DHCPv6 is not enabled on this server, so it cannot provide failover for that protocol."
           page: docs/operate/monitoring.md#leaseholdfamilymissing
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdfamilymissing
       - alert: LeaseholdDuidsChange
@@ -441,7 +441,7 @@ groups:
         annotations:
           summary: "IPv6 leases are moving frequently between DUIDs"
           action: "Check that the identifier selected by `identify_by` is unique to each device."
-          description: "Several devices may share an identifier, and therefore the same address or prefix."
+          description: "Several devices may be using the same identifier, and therefore receiving the same address or prefix."
           page: docs/operate/monitoring.md#leaseholdduidschange
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdduidschange
 
@@ -462,7 +462,7 @@ groups:
         for: 6h
         labels: { severity: warning }
         annotations:
-          summary: "{{ with $labels.pool }}Prefix pool {{ . }}{{ else }}Subnet {{ $labels.subnet }}{{ end }}{{ with $labels.vpn }} in VPN {{ . }}{{ end }} will be full within a week"
+          summary: "{{ with $labels.pool }}Prefix pool {{ . }}{{ else }}Subnet {{ $labels.subnet }}{{ end }}{{ with $labels.vpn }} in VPN {{ . }}{{ end }} is forecast to be exhausted within a week"
           action: "Add a pool to the subnet, or shorten the lease times."
           description: "The forecast extrapolates the usage trend of the last seven days."
           page: docs/operate/monitoring.md#leaseholdpoolfillsup
@@ -476,8 +476,8 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The relay agent {{ $labels.instance }} is not responding"
-          action: "Check the relay agent's log. Existing subscribers stay online, but new clients get no address."
-          description: "New subscribers behind this relay agent get no address, and leases may not be renewed."
+          action: "Check the relay agent's log. Existing subscribers stay online, but new clients cannot get an address."
+          description: "New subscribers behind this relay agent cannot get an address, and lease renewals may fail."
           page: docs/operate/monitoring.md#leaseholdrelaydown
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdrelaydown
       - alert: LeaseholdRelayOpen
@@ -485,7 +485,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} is not filtering: all packets pass"
+          summary: "The source guard on {{ $labels.instance }} is not filtering packets"
           action: "See the `guard_opened` and `guard_refused` events in the relay agent's log for the cause."
           description: "Source address validation is off, so subscribers can spoof addresses."
           page: docs/operate/monitoring.md#leaseholdrelayopen
@@ -496,7 +496,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "DHCP server {{ $labels.server }} is not responding to {{ $labels.instance }}"
-          action: "Check that server and the route to it."
-          description: "Subscribers behind this relay agent depend on the other DHCP servers."
+          action: "Check that the DHCP server is running and is reachable from the relay agent."
+          description: "Subscribers behind this relay agent can get leases only from the remaining DHCP servers."
           page: docs/operate/monitoring.md#leaseholdrelayserversilent
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdrelayserversilent

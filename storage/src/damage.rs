@@ -53,7 +53,8 @@ fn scan_with(
     mut take: impl FnMut(&[u8], &[u8]) -> bool,
 ) -> Result<(), StorageError> {
     let handle = db.cf_handle(family);
-    let handle = handle.ok_or(StorageError::Corrupt { what: "the set of column families" })?;
+    let handle =
+        handle.ok_or(StorageError::Corrupt { what: "the list of RocksDB column families" })?;
     options.fill_cache(false);
     let mut records = db.raw_iterator_cf_opt(handle, options);
     records.seek(from);
@@ -131,5 +132,5 @@ pub(crate) fn sync_folder(path: &Path) -> io::Result<()> {
 }
 
 pub(crate) fn not_set_aside(source: io::Error) -> StorageError {
-    StorageError::write("damaged", "its repair", source)
+    StorageError::write("damaged", "repair", source)
 }

@@ -25,8 +25,8 @@ pub enum StorageError {
     },
     /// The database has the layout of a version that this program does not read.
     #[error(
-        "the {database} database in {} has layout {}, but this release supports only layouts up \
-         to {expected}: run the release that wrote it",
+        "the {database} database in {} uses layout version {}, but this release supports only \
+         versions up to {expected}: run the release that wrote it",
         path.display(),
         found.iter().fold(0_u64, |number, octet| number << 8 | u64::from(*octet))
     )]
@@ -41,7 +41,7 @@ pub enum StorageError {
         expected: u32,
     },
     /// A write or a sync failed.
-    #[error("cannot write to the {database} database during {operation}")]
+    #[error("cannot write to the {database} database ({operation})")]
     Write {
         /// `log` or `ledger`.
         database: &'static str,
@@ -70,8 +70,9 @@ pub enum StorageError {
     },
     /// `ledger-current` names no ledger, and several directories have one.
     #[error(
-        "{} is damaged, and there are several lease databases: {}. Nothing was deleted. Write \
-         the number of the most recently modified database into that file, and restart",
+        "{} is damaged, so it is unclear which of these lease databases is current: {}. Nothing \
+         was deleted. Find the most recently modified database, write the number from its \
+         directory name into the damaged file, and restart the member",
         path.display(),
         generations.iter().map(|number| format!("ledger-{number}")).collect::<Vec<_>>().join(", ")
     )]
@@ -98,8 +99,8 @@ pub enum StorageError {
     },
     /// Data has a field or a variant that this program does not know in the version of the data.
     #[error(
-        "{what} contains field or variant {number} of {of}, which this release does not support: \
-         run the release that wrote it, or a later one"
+        "{what} contains data that this release does not support (field or variant {number} in \
+         {of}): run the release that wrote it, or a later one"
     )]
     Unknown {
         /// Name of the data.
@@ -122,7 +123,7 @@ pub enum StorageError {
         number: u64,
     },
     /// The store was closed, or its crash was simulated.
-    #[error("the store is closed")]
+    #[error("the database is closed")]
     Closed,
 }
 

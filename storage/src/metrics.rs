@@ -4,9 +4,9 @@ use std::time::Duration;
 
 /// Names and help texts of every metric that this crate emits, for the exporter's registry.
 pub const METRICS: &[(&str, &str)] = &[
-    ("leasehold_log_fsync_total", "Times the log was synced to disk"),
-    ("leasehold_log_fsync_seconds", "Duration of one sync of the log"),
-    ("leasehold_log_fsync_group_size", "Operations written per disk sync of the log"),
+    ("leasehold_log_fsync_total", "Number of times the Raft log was synced to disk"),
+    ("leasehold_log_fsync_seconds", "Time taken to sync the Raft log to disk"),
+    ("leasehold_log_fsync_group_size", "Number of write operations per Raft log fsync"),
     (
         "leasehold_log_unreadable_entries_total",
         "Committed log entries that were skipped because a member sent data that cannot be decoded",

@@ -54,7 +54,7 @@ pub fn read(file: &Path, is_newer: impl FnOnce(&str, &str) -> bool) -> io::Resul
         Some(Some(spare)) => spare,
         damaged => {
             if damaged.is_some() {
-                set_aside(&path_of(file), "its checksum is wrong")?;
+                set_aside(&path_of(file), "the file's checksum does not match")?;
             }
             return text.transpose().map_err(|error| io::Error::new(ErrorKind::InvalidData, error));
         }
@@ -62,7 +62,7 @@ pub fn read(file: &Path, is_newer: impl FnOnce(&str, &str) -> bool) -> io::Resul
     let cause = match text {
         Some(Ok(text)) if text == spare || is_newer(&text, &spare) => return Ok(Some(text)),
         Some(_) => "the file differs from its .spare copy",
-        None => "it is missing",
+        None => "the file is missing",
     };
     set_aside(file, cause)?;
     private_file::write(file, &spare)?;

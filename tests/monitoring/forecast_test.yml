@@ -37,7 +37,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, subnet: 10.0.0.0/22 }
             exp_annotations:
-              summary: Subnet 10.0.0.0/22 will be full within a week
+              summary: Subnet 10.0.0.0/22 is forecast to be exhausted within a week
               action: Add a pool to the subnet, or shorten the lease times.
               description: "The forecast extrapolates the usage trend of the last seven days."
               page: docs/operate/monitoring.md#leaseholdpoolfillsup

@@ -27,8 +27,8 @@ tests:
           - exp_labels: { severity: warning, pool: homes }
             exp_annotations:
               summary: Prefix pool homes has 4% of its prefixes left
-              action: "Add a prefix pool to its subnets, or shorten the valid lifetime."
-              description: "New routers get no delegated prefix once this pool is exhausted."
+              action: "Add another prefix pool to the subnets that use this pool, or shorten the valid lifetime."
+              description: "New routers will not get a delegated prefix once this pool is exhausted."
               page: docs/operate/monitoring.md#leaseholdprefixpoolnearlyfull
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdprefixpoolnearlyfull
 
@@ -49,9 +49,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, reason: no_prefix }
             exp_annotations:
-              summary: DHCPv6 clients get no lease because their pools are full (no_prefix)
+              summary: DHCPv6 clients cannot get a lease because their pools are exhausted (no_prefix)
               action: "Run `leasehold status` to identify the exhausted pools, and add a pool."
-              description: "New DHCPv6 clients get no address or prefix. Existing leases are renewed."
+              description: "New DHCPv6 clients cannot get an address or prefix. Existing leases can still be renewed."
               page: docs/operate/monitoring.md#leaseholdnoipv6lease
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnoipv6lease
 
@@ -70,7 +70,7 @@ tests:
             exp_annotations:
               summary: a does not serve one of the configured address families
               action: "Add `[dhcp]` or `[dhcp6]` to the server's member.toml; `leasehold status` shows which section is missing."
-              description: "This server cannot take over the clients of that address family."
+              description: "Either DHCPv4 or DHCPv6 is not enabled on this server, so it cannot provide failover for that protocol."
               page: docs/operate/monitoring.md#leaseholdfamilymissing
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdfamilymissing
 
@@ -89,7 +89,7 @@ tests:
             exp_annotations:
               summary: IPv6 leases are moving frequently between DUIDs
               action: "Check that the identifier selected by `identify_by` is unique to each device."
-              description: "Several devices may share an identifier, and therefore the same address or prefix."
+              description: "Several devices may be using the same identifier, and therefore receiving the same address or prefix."
               page: docs/operate/monitoring.md#leaseholdduidschange
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdduidschange
 
@@ -108,7 +108,7 @@ tests:
             exp_annotations:
               summary: a is not serving clients on eth1
               action: "See the `interface_not_serving` event in the server's log for the cause."
-              description: "Directly attached clients on this interface depend on the other servers."
+              description: "Directly attached clients on this interface can get leases only from the other servers."
               page: docs/operate/monitoring.md#leaseholdlinknotserved
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdlinknotserved
 
@@ -125,8 +125,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, key: prefixes_per_line }
             exp_annotations:
-              summary: The default limit for prefixes_per_line leaves clients without an address
+              summary: The default limit for prefixes_per_line is preventing clients from getting a lease
               action: "Find the subscriber line in the `default_limit_reached` log event. If its clients are legitimate, raise the limit."
-              description: "A subscriber line or MAC address has reached a default lease limit, and gets no further leases."
+              description: "A subscriber line or MAC address has reached a default lease limit, and cannot get any more leases."
               page: docs/operate/monitoring.md#leaseholddefaultlimitrefuses
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddefaultlimitrefuses

@@ -29,7 +29,7 @@ tests:
           - exp_labels: { severity: critical, cluster: down }
             exp_annotations: &annotations
               summary: No DHCP server is serving clients, or Prometheus cannot reach the active servers
-              action: Start the servers, and run `leasehold status` on each. If they are serving, check the Prometheus targets.
+              action: Start the servers, and run `leasehold status` on each. If they are already serving clients, check the Prometheus targets.
               description: "Clients cannot get or renew leases."
               page: docs/operate/monitoring.md#leaseholdnoserverserving
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnoserverserving
@@ -67,8 +67,8 @@ tests:
           - exp_labels: { severity: critical, instance: a }
             exp_annotations:
               summary: a has detected a separate running copy of its cluster
-              action: Run `leasehold status` on this member, and shut down the side that should not serve.
-              description: "Both clusters allocate from the same pools, so two clients may get the same address."
+              action: Run `leasehold status` on this member. Decide which copy of the cluster to keep, and shut down the other.
+              description: "Two copies of the cluster are allocating addresses from the same pools, so two clients may get the same address."
               page: docs/operate/monitoring.md#leaseholdsecondcluster
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdsecondcluster
 
@@ -84,8 +84,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: a }
             exp_annotations:
-              summary: a started without its partner, which may be serving separately
-              action: Run `leasehold status` on both servers. If the partner serves in mode `sole`, stop the server that raised this alert.
+              summary: a started without its partner, which may be serving clients independently
+              action: Run `leasehold status` on both servers. If the partner is running in `sole` mode, stop the server that raised this alert.
               description: "If both servers are running, two clients may get the same address."
               page: docs/operate/monitoring.md#leaseholdpartnermayserve
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdpartnermayserve

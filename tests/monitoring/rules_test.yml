@@ -24,7 +24,7 @@ tests:
           - exp_labels: { severity: warning, cluster: far }
             exp_annotations:
               summary: The round-trip time between two members is 300ms
-              action: "Run `leasehold cluster status` to identify the members. A cluster supports a round-trip time of at most 200 ms."
+              action: "Run `leasehold cluster status` to identify the affected members. A cluster supports a round-trip time of at most 200 ms."
               description: "Replies to clients are slow, and a failover may not succeed."
               page: docs/operate/monitoring.md#leaseholdmemberfaraway
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdmemberfaraway
@@ -42,9 +42,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: a, peer: "2" }
             exp_annotations:
-              summary: Large messages from member 2 reach a too slowly
+              summary: The network link from member 2 to a is too slow
               action: "Run `leasehold cluster status` on the receiving member to see the transfer rate. A cluster needs at least 1 Mbit/s."
-              description: "Snapshots and large configuration changes delay replication."
+              description: "Replication is delayed whenever a snapshot or a large configuration change is sent over the slow link."
               page: docs/operate/monitoring.md#leaseholdlinkslow
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdlinkslow
 
@@ -68,8 +68,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: leasehold, instance: a }
             exp_annotations:
-              summary: a does not answer
-              action: Check the member's log. The other servers serve its clients if the cluster has a quorum.
+              summary: a is not responding
+              action: Check the member's log. If the cluster still has a quorum, the other servers are serving this member's clients.
               description: "The member is down or cannot be scraped. Redundancy is reduced."
               page: docs/operate/monitoring.md#leaseholdmemberdown
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdmemberdown
@@ -98,7 +98,7 @@ tests:
             exp_annotations:
               summary: "Dynamic DNS updates are failing: no_zone"
               action: "Run `leasehold dns list` to see the affected names, and check the leader's log for the cause."
-              description: "DNS records of clients are missing or outdated. DHCP service is not affected."
+              description: "Some clients' DNS records are missing or outdated. DHCP service is not affected."
               page: docs/operate/monitoring.md#leaseholddnsupdatesfail
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddnsupdatesfail
       - { eval_time: 100m, alertname: LeaseholdDnsUpdatesFail, exp_alerts: *no_zone }
@@ -116,9 +116,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, cluster: c, kind: unseen_leases }
             exp_annotations:
-              summary: Not all clients are served (unseen_leases)
-              action: "Run `leasehold status` for the cause and the next step."
-              description: "Some clients get no lease, for a reason other than the configured policy."
+              summary: Some clients are not being served (unseen_leases)
+              action: "Run `leasehold status` to see the cause and how to fix it."
+              description: "Some clients cannot get a lease, even though the configuration allows them one."
               page: docs/operate/monitoring.md#leaseholdclientsunserved
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdclientsunserved
 
@@ -135,9 +135,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, cluster: c, key: addresses_per_circuit_id }
             exp_annotations:
-              summary: The default limit for addresses_per_circuit_id leaves clients without an address
+              summary: The default limit for addresses_per_circuit_id is preventing clients from getting a lease
               action: "Find the subscriber line in the `default_limit_reached` log event. If its clients are legitimate, raise the limit."
-              description: "A subscriber line or MAC address has reached a default lease limit, and gets no further leases."
+              description: "A subscriber line or MAC address has reached a default lease limit, and cannot get any more leases."
               page: docs/operate/monitoring.md#leaseholddefaultlimitrefuses
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddefaultlimitrefuses
 
@@ -172,8 +172,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, cluster: a }
             exp_annotations:
-              summary: "Clients get no address because their pools are full: 10.1.0.0/24, 10.2.0.0/24 in VPN blue"
+              summary: "Clients cannot get an address because their pools are exhausted: 10.1.0.0/24, 10.2.0.0/24 in VPN blue"
               action: "Run `leasehold why` to list the affected clients, and add a pool to their subnet."
-              description: "New DHCPv4 clients in these subnets get no lease. Existing leases are renewed."
+              description: "New DHCPv4 clients in the affected subnets cannot get a lease. Existing leases can still be renewed."
               page: docs/operate/monitoring.md#leaseholdnoaddress
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnoaddress

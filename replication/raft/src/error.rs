@@ -24,7 +24,7 @@ pub enum ProposeError {
     Overloaded,
     /// There was no outcome in time, or the member has left the phase in which the commands were
     /// decided.
-    #[error("no leader with a quorum responded in time")]
+    #[error("timed out waiting for a leader that has a quorum")]
     NoQuorum,
     /// This member is stopping.
     #[error("this member is stopping")]
@@ -44,13 +44,13 @@ pub enum ProposeError {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum ProposalFault {
     /// Its version is not in force here yet.
-    #[error("the proposal uses a data format that is not active yet")]
+    #[error("the Raft proposal uses a data format that is not active yet")]
     Version,
     /// It cannot be decoded.
-    #[error("the proposal cannot be decoded")]
+    #[error("the Raft proposal cannot be decoded")]
     Unreadable,
     /// It names another member than the one that sent it.
-    #[error("the member ID in the proposal does not match the sender")]
+    #[error("the member ID in the Raft proposal does not match the sender")]
     ForeignSender,
     /// It has a command that only servers may send, and the sender is a witness.
     #[error("a witness is not allowed to send this command")]
@@ -91,7 +91,7 @@ pub enum ErrorClass {
 #[non_exhaustive]
 pub enum ReplicationError {
     /// The storage of the log failed.
-    #[error("the log storage failed")]
+    #[error("a storage operation failed")]
     Storage(#[from] StorageError),
     /// A database is damaged, and nothing is left from which this member could rebuild it.
     #[error(
@@ -145,7 +145,7 @@ pub enum ReplicationError {
         configured: MemberId,
     },
     /// The member id was used before, by this or another machine.
-    #[error("member id {member} is or was in use in this cluster; choose an unused id")]
+    #[error("member ID {member} has already been used in this cluster; choose an unused ID")]
     MemberIdUsed {
         /// The id.
         member: MemberId,
@@ -177,8 +177,8 @@ pub enum ReplicationError {
     },
     /// The member does not report to the leader, and the operation needs it.
     #[error(
-        "member {member} is unreachable: start it or repair its network first; if it is \
-         permanently lost, remove it"
+        "member {member} is unreachable: start it or restore its network connection first; if it \
+         is permanently lost, remove it"
     )]
     NotInContact {
         /// The id.
@@ -210,8 +210,8 @@ pub enum ReplicationError {
     NobodyElse,
     /// A member that was to be asserted down still answers.
     #[error(
-        "member {member} is still reachable, so it is not down; stop it, drain it, or repair the \
-         network between the members"
+        "member {member} is still reachable, so it cannot be declared down; stop it, drain it, or \
+         repair the network between the members"
     )]
     StillAnswers {
         /// The member that answers.
@@ -222,14 +222,16 @@ pub enum ReplicationError {
     CaseChanged,
     /// A member that wants to hand over records was not replaced by this cluster.
     #[error(
-        "there is nothing to transfer: this member belongs to another cluster or a newer epoch, \
-         or another process with its id is still active"
+        "there is nothing to transfer: this member belongs to another cluster, has been through a \
+         more recent partner-down or restore, or shares its ID with a process that is still \
+         running"
     )]
     NotReplaced,
     /// The member that minted the token names no free id.
     #[error(
-        "the other member did not assign a member ID, perhaps because it runs release 0.1.0; run \
-         `cluster status --output json` on that member, and pass its `next_id` with `--id`"
+        "the member that issued the join token did not assign a member ID, perhaps because it runs \
+         release 0.1.0; run `cluster status --output json` on that member, and pass the `next_id` \
+         value to `--id`"
     )]
     NoIdChosen,
     /// A membership change that would leave the cluster without a voter.
@@ -237,8 +239,8 @@ pub enum ReplicationError {
     LastVoter,
     /// No voter can take over the leadership.
     #[error(
-        "no other voter can become the leader now: each is unreachable, drained or behind, or has \
-         a slow disk; see `cluster status`"
+        "no other voter can become the leader now: they are all unreachable, drained, lagging \
+         behind or slowed by their disks; see `cluster status`"
     )]
     NoHeir,
     /// The peer did not answer.
@@ -253,7 +255,8 @@ pub enum ReplicationError {
     /// A new member, or a learner that is to vote, cannot be reached by all.
     #[error(
         "member {from} cannot connect to member {member} at {address} ({reason}): check \
-         `peer.advertise` in its member.toml, and the firewall between the two"
+         `peer.advertise` in the member.toml of member {member}, and the firewall between the two \
+         members"
     )]
     NotReached {
         /// The member that tried.
@@ -270,15 +273,15 @@ pub enum ReplicationError {
     AskServer,
     /// The operator's own authority must certify new members.
     #[error(
-        "the new member's certificate is not for member {member}, or was not issued by the CA in \
-         `peer.tls.ca`"
+        "the new member's certificate was not issued for member {member}, or was not signed by the \
+         CA in `peer.tls.ca`"
     )]
     WrongCertificate {
         /// The id of the new member.
         member: MemberId,
     },
     /// The keys and certificates of this member cannot be used.
-    #[error("the keys and certificates of this member cannot be used")]
+    #[error("cannot use this member's keys and certificates")]
     Credentials(#[from] TransportError),
     /// A stored value or a request cannot be decoded.
     #[error("cannot decode the stored data")]
@@ -370,7 +373,7 @@ pub enum TransportError {
     #[error("the peer has an unexpected identity: {0}")]
     Unwelcome(HandshakeRefusal),
     /// The peer answered with an error.
-    #[error("the peer failed: {reason}")]
+    #[error("the peer returned an error: {reason}")]
     Peer {
         /// The error text of the peer.
         reason: String,
@@ -428,10 +431,10 @@ pub enum HandshakeRefusal {
     #[error("the member was separated from this cluster by a partner-down or a restore")]
     WrongLineage,
     /// A member with another id answers at this address.
-    #[error("another member answers at this address")]
+    #[error("a different member is listening at this address")]
     WrongMember,
     /// The two members have no protocol version in common.
-    #[error("no common protocol version")]
+    #[error("the two members have no protocol version in common")]
     WrongVersion,
     /// The member was removed from the cluster.
     #[error("the member was removed, or never joined this cluster")]
@@ -446,10 +449,10 @@ pub enum HandshakeRefusal {
     #[error("the member is not in the cluster's member list")]
     NotEnrolled,
     /// The cluster continued without the member in a newer epoch.
-    #[error("the cluster has started a new epoch without the member")]
+    #[error("the cluster has continued without the member after a partner-down or a restore")]
     Replaced,
     /// The member's disk lacks something that it once had: an old copy was put back.
-    #[error("the member's data is older than it previously reported: its disk was rolled back")]
+    #[error("the member's disk was rolled back: it no longer has data that it reported earlier")]
     OlderDisk,
 }
 

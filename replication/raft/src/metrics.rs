@@ -15,40 +15,46 @@ pub const METRICS: &[(&str, &str)] = &[
     ("leasehold_mode", "1 for this member's current mode, 0 for the other modes"),
     (
         "leasehold_silent",
-        "1 if this member is not answering DHCP clients for the labeled reason, otherwise 0",
+        "1 if this member is not answering DHCP clients, otherwise 0; the `reason` label shows why",
     ),
     ("leasehold_leader", "1 if this member is the leader"),
-    ("leasehold_raft_term", "Term of the Raft group"),
-    ("leasehold_raft_last_log_index", "Index of the last entry in this member's log"),
-    ("leasehold_raft_committed_index", "Index of the last entry known to be committed"),
-    ("leasehold_raft_applied_index", "Index of the last applied entry"),
+    ("leasehold_raft_term", "Current Raft term"),
+    ("leasehold_raft_last_log_index", "Index of the last entry in this member's Raft log"),
+    ("leasehold_raft_committed_index", "Index of the last Raft log entry known to be committed"),
+    (
+        "leasehold_raft_applied_index",
+        "Index of the last Raft log entry that this member has applied",
+    ),
     (
         "leasehold_raft_settled_index",
-        "Index up to which this member's durable log matches the leader's",
+        "Highest index up to which the Raft log on this member's disk matches the leader's log",
     ),
-    ("leasehold_peer_contact", "1 if the peer responded within the isolation delay"),
-    ("leasehold_peer_lag_entries", "Entries that the peer has not applied yet"),
+    ("leasehold_peer_contact", "1 if the peer has responded within the last second"),
+    ("leasehold_peer_lag_entries", "Number of Raft log entries that the peer has not applied yet"),
     ("leasehold_peer_round_trip_seconds", "Round-trip time to the peer"),
     ("leasehold_peer_clock_skew_seconds", "Clock skew: the peer's clock minus this member's clock"),
     ("leasehold_peer_refusals_total", "Refused peer connections, by reason"),
     (
         "leasehold_proposals_refused_total",
-        "Proposals from other members that the leader dropped, by reason",
+        "Raft proposals from other members that the leader dropped, by reason",
     ),
     (
         "leasehold_peer_heartbeat_delay_seconds",
-        "Delay of the leader's heartbeats beyond their interval",
+        "How late the leader's heartbeats arrive, relative to the heartbeat interval",
     ),
-    ("leasehold_commit_seconds", "Time from a proposal to its durable commit on this member"),
-    ("leasehold_log_entry_commands", "Commands per log entry"),
+    (
+        "leasehold_commit_seconds",
+        "Time from proposing a change until it is committed and stored on this member's disk",
+    ),
+    ("leasehold_log_entry_commands", "Number of commands per Raft log entry"),
     (
         "leasehold_apply_longest_seconds",
         "Longest time taken to apply a batch of log entries since startup",
     ),
-    ("leasehold_proposals_failed_total", "Failed proposals, by reason"),
+    ("leasehold_proposals_failed_total", "Failed Raft proposals, by reason"),
     (
         "leasehold_journal_unmerged_records",
-        "Leases granted without a quorum that are not replicated yet",
+        "Leases that were granted without a quorum and have not been replicated yet",
     ),
     (
         "leasehold_isolated_service_remaining_seconds",
@@ -57,24 +63,29 @@ pub const METRICS: &[(&str, &str)] = &[
     ),
     (
         "leasehold_partner_may_serve",
-        "1 while this server of a pair has evidence that its partner is serving without it",
+        "1 while this server has evidence that the other server in its pair is serving clients \
+         independently",
     ),
     (
         "leasehold_second_cluster",
-        "1 while a member that was separated by a restore or a partner-down is still running",
+        "1 while a member that was excluded from the cluster by a restore or a partner-down is \
+         still running",
     ),
     (
         "leasehold_journal_merged_records_total",
-        "Journal records of this member that were merged into the log, by result",
+        "Lease changes that this member made without a quorum and later merged into the Raft log, \
+         by result",
     ),
     (
         "leasehold_store_repair",
-        "1 while the member is in the labeled repair state: `rebuilding` (copying data from \
-         other members) or `keeping_back` (holding addresses whose leases may have been lost)",
+        "1 while the member is recovering from database damage, by state: `rebuilding` (copying \
+         data from other members) or `keeping_back` (withholding addresses whose lease records may \
+         be missing)",
     ),
     (
         "leasehold_disk_oldest_write_seconds",
-        "Age of the oldest pending disk write; above 1 s the member stops serving",
+        "Age of the oldest pending disk write; the member stops serving clients if this exceeds 1 \
+         s",
     ),
 ];
 

@@ -29,7 +29,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     ) -> Result<(), ReplicationError> {
         match self.predecessor_of(newcomer) {
             Some(old) if !self.wait_for_quorum().await => {
-                Err(needs_replace(old, newcomer, "there is no quorum without it"))
+                Err(needs_replace(old, newcomer, "there is no quorum without that member"))
             }
             _ => Ok(()),
         }
@@ -45,12 +45,12 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             return Err(needs_replace(
                 old,
                 newcomer,
-                "it may still be running at its former IP address",
+                "that member may still be running at its former IP address",
             ));
         }
         // Its last report may be less than a second old.
         if self.is_in_contact(old) && self.wait_for_report(old).await.is_ok() {
-            return Err(needs_replace(old, newcomer, "it is still running"));
+            return Err(needs_replace(old, newcomer, "that member is still running"));
         }
         self.remove(old).await?;
         tracing::warn!(
@@ -65,9 +65,9 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
 fn needs_replace(old: MemberId, newcomer: &JoinRequest, obstacle: &str) -> ReplicationError {
     let name = &newcomer.address.name;
     let reason = format!(
-        "{name} is still listed as member {old}, and {obstacle}. If that member is permanently \
-         lost, run `leasehold cluster replace {old}` on another server, and join with the token \
-         that it prints"
+        "{name} is still listed as member {old}, and {obstacle}. If it is permanently lost, run \
+         `leasehold cluster replace {old}` on another server, and join with the token that the \
+         command prints"
     );
     ReplicationError::JoinRefused { reason }
 }

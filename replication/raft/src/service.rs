@@ -270,7 +270,11 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         check_sender(&request.vote, sender, self.term()).map_err(text)?;
         match self.identity.guard.admits(request.last_log_id) {
             true => Ok(()),
-            false => Err("the candidate may lack entries that this member has lost".to_owned()),
+            false => Err(
+                "vote refused: this member has lost log entries, and the candidate may not have \
+                 them either"
+                    .to_owned(),
+            ),
         }
     }
 

@@ -22,7 +22,7 @@ const DATAGRAM_LEN_MAX: usize = 65_535;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum ExchangeError {
     /// No server of the zone answers.
-    #[error("no server is responding")]
+    #[error("no DNS server is responding")]
     Away,
     /// This member may not send any more.
     #[error("this member is no longer the leader")]
@@ -236,7 +236,7 @@ impl Sent {
             let is_final = rcode == Rcode::NOTAUTH;
             let text = match error {
                 SignatureError::Refused(said) if is_final => {
-                    format!("the server rejected the signature: {said}")
+                    format!("the DNS server rejected the signature: {said}")
                 }
                 error => format!("TSIG: {error} ({rcode})"),
             };

@@ -144,7 +144,7 @@ async fn only_what_is_signed_as_the_request_was_is_an_answer() {
     check(Manner::Signed(b"right", Rcode::YXDOMAIN), right, Ok(Rcode::YXDOMAIN)).await;
     check(Manner::Unsigned(Rcode::NXRRSET), None, Ok(Rcode::NXRRSET)).await;
     check(Manner::AfterAnother(Rcode::NXRRSET), None, Ok(Rcode::NXRRSET)).await;
-    let bad = "the server rejected the signature: ";
+    let bad = "the DNS server rejected the signature: ";
     check(Manner::Signed(b"other", Rcode::NOERROR), right, Err(bad)).await;
     let unsigned = "TSIG: unsigned answer (NOERROR)";
     check(Manner::Unsigned(Rcode::NOERROR), right, Err(unsigned)).await;

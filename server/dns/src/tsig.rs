@@ -49,7 +49,7 @@ pub(crate) enum SignatureError {
     #[error("bad time")]
     BadTime,
     /// The server does not accept the signature of the request.
-    #[error("the server reports {0}")]
+    #[error("the DNS server returned {0}")]
     Refused(TsigRcode),
 }
 

@@ -65,7 +65,9 @@ pub(crate) async fn work(
         Some(requested) => doing.add(requested, rivals).await,
         None => Ok(true),
     };
-    let zoneless = || WorkResult::Concluded(DnsResult::NoZone, "no zone is configured".to_owned());
+    let zoneless = || {
+        WorkResult::Concluded(DnsResult::NoZone, "no zone is configured for this name".to_owned())
+    };
     match (added, denied) {
         (Err(Trouble::Away(zone)), _) => WorkResult::Away(zone),
         (Err(Trouble::Fenced), _) => WorkResult::Fenced,
@@ -221,7 +223,9 @@ impl<F: Fence> Doing<'_, F> {
                 NextStep::Denied => return Err(denied(answer)),
             }
         }
-        Err(Trouble::Denied("the name keeps changing on the DNS server".to_owned()))
+        Err(Trouble::Denied(
+            "the name's records kept changing on the DNS server during the update".to_owned(),
+        ))
     }
 }
 

@@ -12,14 +12,14 @@ use thiserror::Error;
 pub enum GuardError {
     /// The process lacks a capability.
     #[error(
-        "no permission to change packet filters and routes: run as root, or grant the capability \
-         CAP_NET_ADMIN"
+        "no permission to change packet filters and routes: run as root, or grant the \
+         CAP_NET_ADMIN capability"
     )]
     NotPermitted,
     /// Not all sources have room. All other changes were made.
     #[error(
-        "the source guard is limited to {max} subscribers (blocked: {refused}): raise the limit, \
-         or look for a subscriber with unusually many addresses"
+        "the source guard is limited to {max} subscribers, so it blocked {refused} more: raise the \
+         limit, or look for a subscriber with an unusually large number of addresses"
     )]
     Full {
         /// [`crate::Ruleset::bound_max`].
@@ -28,15 +28,18 @@ pub enum GuardError {
         refused: usize,
     },
     /// Another program has changed the table. Nothing was changed now.
-    #[error("another program changed or removed the nftables table `{table}`: reload it")]
+    #[error(
+        "another program changed or removed the nftables table `{table}`, so the table must be \
+         reloaded"
+    )]
     Changed {
         /// The name of the table.
         table: String,
     },
     /// A part of the kernel is missing, or its module is not installed.
     #[error(
-        "this kernel cannot create {part}: it needs the modules {modules} (try `modprobe`), or a \
-         kernel built with them"
+        "this kernel cannot create {part}: load the modules {modules} with `modprobe`, or use a \
+         kernel that includes them"
     )]
     Unsupported {
         /// The part that was refused.
@@ -45,7 +48,10 @@ pub enum GuardError {
         modules: &'static str,
     },
     /// Another process receives the reports of this group.
-    #[error("another program is using log group {0}: stop it, or choose another group")]
+    #[error(
+        "another program is using netfilter log group {0}: stop that program, or choose another \
+         group"
+    )]
     GroupInUse(u16),
     /// Anything else that the kernel refuses.
     #[error("the kernel rejected {part}{}", .reason.as_deref().map(|reason| format!(" ({reason})")).unwrap_or_default())]
@@ -134,7 +140,7 @@ mod tests {
         check(TransactionStep::Transaction, Errno::EPERM, &["as root", "CAP_NET_ADMIN"]);
         check(TransactionStep::Transaction, Errno::EOPNOTSUPP, &["nf_tables", "modprobe"]);
         check(TransactionStep::Rule("log".into()), Errno::ENOENT, &["rule `log`", "nfnetlink_log"]);
-        check(TransactionStep::Elements("bound"), Errno::ENOENT, &["`leasehold`", "reload it"]);
+        check(TransactionStep::Elements("bound"), Errno::ENOENT, &["`leasehold`", "be reloaded"]);
         check(TransactionStep::Set("bound"), Errno::EINVAL, &["rejected the set `bound`"]);
     }
 }

@@ -142,7 +142,7 @@ pub(crate) fn dump(
     let (result, _) = socket.dump(request, each)?;
     match result.error {
         0 => Ok(()),
-        _ => Err(GuardError::refused("a list of routes".to_owned(), result)),
+        _ => Err(GuardError::refused("the request to list routes".to_owned(), result)),
     }
 }
 

@@ -44,7 +44,7 @@ impl RefusedSources {
             Errno::EPERM | Errno::EBUSY if is_own => GuardError::GroupInUse(log_group),
             Errno::EPERM => GuardError::NotPermitted,
             Errno::EOPNOTSUPP | Errno::EINVAL => GuardError::Unsupported {
-                part: "reports of refused packets".to_owned(),
+                part: "a log of blocked packets".to_owned(),
                 modules: "nfnetlink_log",
             },
             _ => GuardError::refused(format!("log group {log_group}"), answer),

@@ -39,10 +39,13 @@ impl fmt::Display for TableChange {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             TableChange::Damaged(table) => {
-                write!(formatter, "another program removed rules of the nftables table `{table}`")
+                write!(formatter, "another program removed rules from the nftables table `{table}`")
             }
             TableChange::InterfaceAppeared(name) => {
-                write!(formatter, "the interface {name} has appeared and is not guarded")
+                write!(
+                    formatter,
+                    "interface {name} has appeared, and the source guard is not filtering it yet"
+                )
             }
         }
     }

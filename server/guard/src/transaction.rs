@@ -77,7 +77,7 @@ impl fmt::Display for TransactionStep {
             TransactionStep::Set(name) => write!(formatter, "the set `{name}`"),
             TransactionStep::Chain | TransactionStep::EgressChain => formatter.write_str("a chain"),
             TransactionStep::InterfaceChain(name) => {
-                write!(formatter, "the chain of interface {name}")
+                write!(formatter, "the chain for interface {name}")
             }
             TransactionStep::Rule(text) => write!(formatter, "the rule `{text}`"),
             TransactionStep::Elements(set) => write!(formatter, "elements of the set `{set}`"),

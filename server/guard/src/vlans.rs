@@ -30,7 +30,7 @@ pub(crate) fn links() -> Result<BTreeMap<u32, Link>, GuardError> {
             links.extend(link_message::read(message).map(|link| (link.index, link)));
         })?;
     if result.error != 0 {
-        return Err(GuardError::refused("a list of interfaces".to_owned(), result));
+        return Err(GuardError::refused("the request to list interfaces".to_owned(), result));
     }
     Ok(links)
 }

@@ -24,9 +24,9 @@ pub enum ListenError {
     },
     /// The system permits no packet sockets, which direct clients need.
     #[error(
-        "cannot open a packet socket for the interfaces of direct clients: run as root, or with \
-         the capabilities CAP_NET_RAW and CAP_NET_BIND_SERVICE (systemd: AmbientCapabilities=; \
-         otherwise use setcap)"
+        "cannot open a packet socket to serve directly attached clients: run as root, or grant the \
+         CAP_NET_RAW and CAP_NET_BIND_SERVICE capabilities with setcap or with \
+         AmbientCapabilities= in the systemd unit"
     )]
     PacketSocket {
         /// The error of the system.
@@ -34,14 +34,14 @@ pub enum ListenError {
         source: io::Error,
     },
     /// The interfaces cannot be read.
-    #[error("cannot read the network interfaces")]
+    #[error("cannot list the network interfaces")]
     Interfaces {
         /// The error of the system.
         #[source]
         source: io::Error,
     },
     /// A thread could not be started.
-    #[error("cannot start the thread {name}")]
+    #[error("cannot start the {name} thread")]
     Thread {
         /// The name of the thread.
         name: String,

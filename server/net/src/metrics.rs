@@ -15,8 +15,8 @@ pub fn describe() {
     describe_counter!("leasehold_dhcp_drops_total", "DHCP messages not answered, by reason");
     describe_counter!(
         "leasehold_dhcp_default_limit_refusals_total",
-        "DHCP messages refused by a default address limit, labeled with the configuration key \
-         that sets the limit"
+        "DHCP messages refused because a default address limit was reached, labeled with the \
+         configuration key that sets the limit"
     );
     describe_histogram!(
         "leasehold_dhcp_reply_seconds",
@@ -27,7 +27,7 @@ pub fn describe() {
     describe_gauge!("leasehold_leasequery_connections", "Open TCP leasequery connections");
     describe_counter!(
         "leasehold_leasequery_bindings_sent_total",
-        "Records sent in replies to TCP leasequeries"
+        "Lease records sent in replies to TCP leasequeries"
     );
     describe_counter!(
         "leasehold_leasequery_connections_refused_total",
@@ -66,8 +66,8 @@ pub fn describe6() {
     );
     describe_counter!(
         "leasehold_dhcp6_default_limit_refusals_total",
-        "DHCPv6 messages refused by a default lease limit, labeled with the configuration key \
-         that sets the limit"
+        "DHCPv6 messages refused because a default lease limit was reached, labeled with the \
+         configuration key that sets the limit"
     );
     describe_histogram!(
         "leasehold_dhcp6_reply_seconds",
@@ -76,8 +76,8 @@ pub fn describe6() {
     );
     describe_counter!(
         "leasehold_dhcp6_duid_changes_total",
-        "Replies that moved an active lease to another DUID with the same subscriber line or MAC \
-         address"
+        "Number of times an active lease was transferred to a new DUID that has the same \
+         subscriber line or MAC address"
     );
     describe_gauge!(
         "leasehold_dhcp6_interface_serving",

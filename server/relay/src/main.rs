@@ -30,7 +30,7 @@ enum Action {
         #[arg(default_value = "/etc/leasehold/relay.toml")]
         file: PathBuf,
     },
-    /// Relay DHCP and filter packets until SIGTERM
+    /// Run the relay agent in the foreground until it receives SIGTERM
     Run {
         /// Path to the configuration file
         #[arg(default_value = "/etc/leasehold/relay.toml")]
@@ -41,34 +41,34 @@ enum Action {
         #[command(flatten)]
         running: Running,
     },
-    /// List the subscribers
+    /// List the subscribers known to the relay agent
     List {
-        /// List recently blocked packets instead, with the reason
+        /// List recently blocked packets, and why they were blocked, instead of subscribers
         #[arg(long)]
         refused: bool,
         /// Print one JSON object per line
         #[arg(long)]
         json: bool,
-        /// The address family [default: ipv4, unless all servers are IPv6 servers]
+        /// The address family to list [default: ipv4, or ipv6 if all servers use DHCPv6]
         #[arg(long)]
         family: Option<Family>,
         #[command(flatten)]
         running: Running,
     },
-    /// Query all servers about an address
+    /// Send a leasequery for an address to all configured DHCP servers
     Ask {
         /// The IP address to look up
         address: IpAddr,
         #[command(flatten)]
         running: Running,
     },
-    /// Remove IPv6 leases and their routes until their clients renew them
+    /// Remove IPv6 leases and routes from the relay agent; they return when the clients renew
     #[command(group = clap::ArgGroup::new("leases").required(true))]
     Clear {
-        /// Clear the lease with this address, or all leases in this prefix
+        /// Clear the lease for this address, or all leases in this prefix
         #[arg(group = "leases")]
         prefix: Option<Ipv6Prefix>,
-        /// Clear all leases of this client
+        /// Clear all leases held by the client with this DUID
         #[arg(long, group = "leases", value_parser = Cleared::client)]
         duid: Option<Cleared>,
         /// Clear all leases on this interface
@@ -77,7 +77,7 @@ enum Action {
         #[command(flatten)]
         running: Running,
     },
-    /// Remove the filter, routes and neighbor entries left by a stopped relay agent
+    /// Remove the nftables rules, routes and neighbor entries left behind by a stopped relay agent
     Unguard,
     /// Print a shell completion script
     Completions {
@@ -162,8 +162,9 @@ fn ask(running: &Running, command: Command) -> Result<()> {
     let answer = runtime()?.block_on(call(&socket, command));
     let answer = answer.with_context(|| {
         format!(
-            "cannot connect to the running relay agent at {}: start it with `leasehold-relay \
-             run`, run this command as the same user, or specify its directory with --state-dir",
+            "cannot connect to the running relay agent at {}: start it with `leasehold-relay run`, \
+             run this command as the user that runs the relay agent, or specify its state \
+             directory with --state-dir",
             socket.display()
         )
     })?;

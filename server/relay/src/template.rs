@@ -39,7 +39,7 @@ impl Template {
             };
             let name = &rest[open + 1..open + len];
             let Some((_, part)) = FIELDS.iter().find(|(field, _)| *field == name) else {
-                return Err(format!("`{{{name}}}` is not a field; valid fields are {known}"));
+                return Err(format!("`{{{name}}}` is not a known field; valid fields are {known}"));
             };
             parts.push(part.clone());
             rest = &rest[open + len + 1..];
@@ -48,7 +48,7 @@ impl Template {
             parts.push(Part::Text(rest.to_owned()));
         }
         if parts.is_empty() {
-            return Err("must not be empty; for example, \"{interface}\"".to_owned());
+            return Err("must not be empty; use a template such as \"{interface}\"".to_owned());
         }
         Ok(Template { parts })
     }
@@ -123,14 +123,15 @@ mod tests {
         for (template, expected) in [
             (
                 "{port}",
-                "`{port}` is not a field; valid fields are {interface}, {vlan} and {client-mac}",
+                "`{port}` is not a known field; valid fields are {interface}, {vlan} and \
+                 {client-mac}",
             ),
             (
                 "a{vlan",
                 "`{vlan` has no closing brace; valid fields are {interface}, {vlan} and \
-                        {client-mac}",
+                 {client-mac}",
             ),
-            ("", "must not be empty; for example, \"{interface}\""),
+            ("", "must not be empty; use a template such as \"{interface}\""),
         ] {
             assert_eq!(Template::parse(template), Err(expected.to_owned()));
         }

@@ -160,7 +160,8 @@ async fn changes_come_as_they_happen_and_a_lost_connection_resumes() {
     assert_eq!(results.addresses, [1, 2, 3, 4]);
     let server = plan.servers[0];
     let closed = format!(
-        "again: {server} closed the connection before its answer was complete; check that it permits this query from this host"
+        "again: {server} closed the connection before its reply was complete; check that \
+             the server permits this query from this host"
     );
     let terminated = format!("again: {server} says QueryTerminated");
     let expected = [CONNECTED, &closed, CONNECTED, "CaughtUp", &terminated, CONNECTED];
@@ -251,7 +252,7 @@ async fn a_silent_connection_is_given_up_after_the_receive_timeout() {
         accept(&listener, Dialect::Rfc).await;
     };
     let results = run(&plan, script).await;
-    assert!(results.notices[1].contains("has sent nothing for 120 s"), "{:?}", results.notices);
+    assert!(results.notices[1].contains("stalled for 120 s"), "{:?}", results.notices);
 }
 
 #[tokio::test(start_paused = true)]
@@ -281,5 +282,8 @@ async fn a_foreign_transaction_closes_an_active_connection() {
         accept(&listener, Dialect::Rfc).await;
     };
     let results = run(&plan, script).await;
-    assert!(results.addresses.is_empty() && results.notices[1].contains("which was never sent"));
+    assert!(
+        results.addresses.is_empty()
+            && results.notices[1].contains("which does not match any query")
+    );
 }

@@ -93,7 +93,8 @@ async fn a_foreign_transaction_closes_the_connection() {
         };
         let (collected, notices) = run(&plan, server).await;
         let expected = format!(
-            "{address} replied with transaction ID {foreign:#010x}, which was never sent; the connection was closed"
+            "{address} replied with transaction ID {foreign:#010x}, which does not match any \
+             query; the connection was closed"
         );
         assert_eq!(notices, [expected]);
         assert_eq!(addresses(&collected), [1, 3], "what came completely counts");
@@ -183,8 +184,7 @@ async fn a_stream_that_stands_still_is_dropped_after_the_data_timeout() {
             assert_eq!(began.elapsed().as_secs(), seconds);
         };
         let (collected, _) = run(&plan, server).await;
-        let expected =
-            format!("{address} has sent nothing for {seconds} s in the middle of an answer");
+        let expected = format!("{address} stalled for {seconds} s in the middle of a reply");
         assert_eq!(error(&collected), Some(expected));
         assert_eq!(addresses(&collected), [1]);
         assert_eq!(collected.reports[0].outcomes, [None]);
@@ -219,7 +219,8 @@ async fn a_lost_connection_is_made_again_and_nothing_is_lost_or_doubled() {
     };
     let (collected, notices) = run(&plan, server).await;
     let closed = format!(
-        "{address} closed the connection before its answer was complete; check that it permits this query from this host"
+        "{address} closed the connection before its reply was complete; check that \
+             the server permits this query from this host"
     );
     assert_eq!(notices, [closed.clone(), closed]);
     assert_eq!((addresses(&collected), error(&collected)), (vec![0, 1, 2], None));
@@ -235,7 +236,8 @@ async fn attempts_are_limited_and_the_last_error_is_told() {
     let (collected, notices) = run(&plan, async {}).await;
     assert_eq!(notices.len(), 3);
     let expected = format!(
-        "cannot connect to {address}; check the address, and that it listens for leasequery over TCP"
+        "cannot connect to {address}; check that the address is correct and that the server \
+             accepts leasequeries over TCP"
     );
     assert_eq!(error(&collected), Some(expected));
 
@@ -329,11 +331,12 @@ async fn what_is_no_answer_closes_the_connection_for_good() {
     };
     check(
         vec![0, 5, 1, 2, 3],
-        "sent data that is not a DHCP message; check the address and --dialect",
+        "sent data that is not a DHCP message; check the server address and the --dialect option",
     )
     .await;
     let junk = [&[0xf0, 0][..], &[7; 0xf000]].concat();
-    check(junk, "sent a malformed message; check the address and --dialect").await;
+    check(junk, "sent a malformed message; check the server address and the --dialect option")
+        .await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -361,7 +364,7 @@ async fn servers_are_asked_in_parallel_and_the_time_for_all_is_limited() {
     assert_eq!(addresses(&collected), [1, 2, 3]);
     let disputed = collected.known.get([10, 0, 0, 1].into()).expect("known");
     assert_eq!((disputed.best.server.0, disputed.is_disputed()), (1, true));
-    let expected = format!("{first} has not answered completely within 20 s; increase --timeout");
+    let expected = format!("{first} did not complete its reply within 20 s; increase --timeout");
     assert_eq!(error(&collected), Some(expected));
     assert!(collected.reports[1].is_complete());
 }
@@ -455,7 +458,12 @@ async fn without_tls_of_the_other_end_nothing_is_asked() {
     let refused = "refused TLS; check `leasequery.tls` in its configuration";
     check(Some(ServerMessage::new(18, 0).with(151, [8])), refused).await;
     check(None, refused).await;
-    check(Some(ServerMessage::new(18, 0).with(151, *b"\x04no")), "says NotAllowed (\"no\"); check that it permits this query from this host, or ask another server").await;
+    check(
+        Some(ServerMessage::new(18, 0).with(151, *b"\x04no")),
+        "says NotAllowed (\"no\"); check that the server permits this query \
+             from this host, or query another server",
+    )
+    .await;
     let unexpected =
         "sent a leaseactive, which is not a valid reply to this query; check --dialect";
     check(Some(about(ACTIVE, 0, 1)), unexpected).await;

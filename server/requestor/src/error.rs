@@ -22,20 +22,20 @@ pub enum Unaskable {
     OverUdp,
     /// RFC 6148 has this query, and the draft of 2001 does not.
     #[error(
-        "the 2001 draft does not support queries by remote-id; query over TCP, or use the RFC \
-         dialect"
+        "the draft dialect of UDP leasequery does not support queries by remote-id; query over \
+         TCP, or use the RFC dialect"
     )]
     RemoteIdInDraft,
     /// RFC 6148 section 4.1 permits no other sub-option beside the remote-id.
     #[error(
-        "over UDP, servers send replies to a query by remote-id only to port 67; send it from \
-         port 67, or query over TCP"
+        "the reply to a UDP query by remote-id is always sent to port 67; send the query from port \
+         67, or query over TCP"
     )]
     SourcePortWithRemoteId,
     /// The draft of 2008 has no query for everything.
     #[error(
-        "the 2008 draft does not support queries for all leases; specify what to search for, or \
-         use the RFC dialect"
+        "the draft dialect of bulk leasequery does not support queries for all leases; specify \
+         what to search for, or use the RFC dialect"
     )]
     EverythingInDraft,
     /// No draft defines active leasequery.
@@ -60,16 +60,18 @@ pub enum Unaskable {
     #[error("start and end times require TCP and the RFC dialect")]
     Qualified,
     /// Only RFC 6926 has queries about all VPNs.
-    #[error("a query for all VPNs requires TCP and the RFC dialect; specify one VPN")]
+    #[error(
+        "a query for all VPNs requires TCP and the RFC dialect; otherwise, specify a single VPN"
+    )]
     AllVpnsOverUdp,
     /// The draft of 2008 does not support VPNs.
-    #[error("over TCP, a VPN requires the RFC dialect")]
+    #[error("querying a VPN over TCP requires the RFC dialect")]
     VpnInDraft,
     /// Only the draft of 2001 has the RESERVATION flag.
     #[error("a query for reservations requires UDP and the draft dialect")]
     Reservations,
     /// RFC 6926 section 9.
-    #[error("shared secrets authenticate only UDP queries; over TCP use --tls")]
+    #[error("shared secrets can authenticate only UDP queries; for TCP queries, use --tls")]
     AuthenticatedOverTcp,
     /// RFC 5460 section 4.
     #[error("over UDP, DHCPv6 supports only queries by address and by DUID; query over TCP")]
@@ -78,7 +80,9 @@ pub enum Unaskable {
     #[error("a DUID must be 3 to 130 octets long")]
     DuidLen,
     /// RFC 3118 is for DHCPv4.
-    #[error("shared secrets authenticate only DHCPv4 queries; query over TCP with --tls")]
+    #[error(
+        "shared secrets can authenticate only DHCPv4 queries; for DHCPv6, query over TCP with --tls"
+    )]
     Authenticated6,
     /// The limit of a `UdpQuerier`.
     #[error("too many queries are pending; try again later")]
@@ -96,7 +100,7 @@ pub enum RequestorError {
     #[error(transparent)]
     Unaskable(#[from] Unaskable),
     /// The port for answers over UDP cannot be used.
-    #[error("cannot receive answers on {address}; {advice}")]
+    #[error("cannot listen for replies on {address}; {advice}")]
     Listen {
         /// The local address.
         address: SocketAddr,
@@ -107,7 +111,7 @@ pub enum RequestorError {
         source: std::io::Error,
     },
     /// A datagram could not be sent.
-    #[error("cannot send to {server}; check the route to it")]
+    #[error("cannot send the query to {server}; check the route to that server")]
     Send {
         /// The server.
         server: SocketAddr,
@@ -117,8 +121,8 @@ pub enum RequestorError {
     },
     /// The server did not answer.
     #[error(
-        "{server} has not answered within {seconds} s; check the address, and that it permits \
-         leasequeries from this host"
+        "{server} did not reply within {seconds} s; check that the address is correct and that the \
+         server permits leasequeries from this host"
     )]
     Silent {
         /// The server.
@@ -135,22 +139,23 @@ pub enum RequestorError {
     /// No answer was about the VPN of the query. The server may not support VPNs, or not have this
     /// one.
     #[error(
-        "the reply from {server} does not include the VPN; check --vpn, and that the server knows \
-         this VPN"
+        "the reply from {server} does not identify the requested VPN; check that --vpn is correct \
+         and that this VPN is configured on the server"
     )]
     OtherVpn {
         /// The server.
         server: SocketAddr,
     },
     /// No answer was about the address or client of the query.
-    #[error("{server} replied about a different address or client than was queried")]
+    #[error("the reply from {server} does not match the address or client in the query")]
     OtherSubject {
         /// The server.
         server: SocketAddr,
     },
     /// The server refused the connection, or there is no route to it.
     #[error(
-        "cannot connect to {server}; check the address, and that it listens for leasequery over TCP"
+        "cannot connect to {server}; check that the address is correct and that the server accepts \
+         leasequeries over TCP"
     )]
     Connect {
         /// The server.
@@ -161,8 +166,8 @@ pub enum RequestorError {
     },
     /// The connect timeout has passed.
     #[error(
-        "{server} has not accepted a connection within {seconds} s; check the address and the route to \
-         it"
+        "{server} did not accept the connection within {seconds} s; check the address and the \
+         route to the server"
     )]
     ConnectTimeout {
         /// The server.
@@ -171,7 +176,7 @@ pub enum RequestorError {
         seconds: u64,
     },
     /// The server sent nothing in the middle of an answer.
-    #[error("{server} has sent nothing for {seconds} s in the middle of an answer")]
+    #[error("{server} stalled for {seconds} s in the middle of a reply")]
     Stalled {
         /// The server.
         server: SocketAddr,
@@ -180,8 +185,8 @@ pub enum RequestorError {
     },
     /// The server closed the connection before its answer was complete.
     #[error(
-        "{server} closed the connection before its answer was complete; check that it permits \
-         this query from this host"
+        "{server} closed the connection before its reply was complete; check that the server \
+         permits this query from this host"
     )]
     Closed {
         /// The server.
@@ -197,7 +202,7 @@ pub enum RequestorError {
         source: std::io::Error,
     },
     /// The timeout for the whole answer has passed.
-    #[error("{server} has not answered completely within {seconds} s; increase --timeout")]
+    #[error("{server} did not complete its reply within {seconds} s; increase --timeout")]
     Deadline {
         /// The server.
         server: SocketAddr,
@@ -206,8 +211,8 @@ pub enum RequestorError {
     },
     /// The server answered a query that was not sent. The connection was closed.
     #[error(
-        "{server} replied with transaction ID {xid:#010x}, which was never sent; the connection \
-         was closed"
+        "{server} replied with transaction ID {xid:#010x}, which does not match any query; the \
+         connection was closed"
     )]
     ForeignXid {
         /// The server.
@@ -227,15 +232,15 @@ pub enum RequestorError {
     },
     /// The server sent a message that is no leasequery answer.
     #[error(
-        "{server} sent a message that is not a leasequery reply; check the address, --dialect and \
-         --numbers"
+        "{server} sent a message that is not a leasequery reply; check the server address and the \
+         --dialect and --numbers options"
     )]
     NoAnswer {
         /// The server.
         server: SocketAddr,
     },
     /// The server sent a malformed message.
-    #[error("{server} sent a malformed message; check the address and --dialect")]
+    #[error("{server} sent a malformed message; check the server address and the --dialect option")]
     Malformed {
         /// The server.
         server: SocketAddr,
@@ -244,7 +249,7 @@ pub enum RequestorError {
         source: DecodeError,
     },
     /// The server sent a DHCPv6 message that is malformed, or no answer to this requestor.
-    #[error("{server} sent a message that {fault}; check the address and the port")]
+    #[error("{server} sent a message that {fault}; check the server address and port")]
     Unusable {
         /// The server.
         server: SocketAddr,
@@ -252,7 +257,10 @@ pub enum RequestorError {
         fault: ReplyFault,
     },
     /// The server sent octets that are no framed messages.
-    #[error("{server} sent data that is not a DHCP message; check the address and --dialect")]
+    #[error(
+        "{server} sent data that is not a DHCP message; check the server address and the --dialect \
+         option"
+    )]
     Unframed {
         /// The server.
         server: SocketAddr,
@@ -326,7 +334,7 @@ fn advice(status: &StatusReport) -> &'static str {
     use super::answer::QueryStatus;
     match status.status {
         QueryStatus::NotAllowed => {
-            "; check that it permits this query from this host, or ask another server"
+            "; check that the server permits this query from this host, or query another server"
         }
         QueryStatus::UnknownQueryType => {
             "; query another server, or query by a different identifier"

@@ -88,7 +88,7 @@ async fn an_answer_counts_if_it_is_about_the_vpn_that_was_named() {
     let collected = run(&plan, servers).await;
     let [none, Some(error)] = &errors(&collected)[..] else { panic!("{:?}", errors(&collected)) };
     assert_eq!(*none, None);
-    assert!(error.contains("does not include the VPN"), "{error}");
+    assert!(error.contains("does not identify the requested VPN"), "{error}");
     let known: Vec<Ipv4Addr> = collected.known.iter().map(|known| known.best.address).collect();
     assert_eq!(known, [[10, 0, 0, 1], [10, 0, 0, 2]].map(Ipv4Addr::from));
 }
@@ -150,7 +150,8 @@ async fn a_silent_server_is_given_up_and_named() {
     let collected = run(&plan, answering).await;
     assert_eq!(began.elapsed().as_secs(), 60);
     let expected = format!(
-        "{} has not answered within 60 s; check the address, and that it permits leasequeries from this host",
+        "{} did not reply within 60 s; check that the address is correct and that the server \
+         permits leasequeries from this host",
         silent.address
     );
     assert_eq!(errors(&collected), [Some(expected), None]);
@@ -272,7 +273,7 @@ async fn an_address_that_is_not_ours_is_named() {
     let error = collect(&plan, |_| ()).await.expect_err("nobody has it").to_string();
     assert_eq!(
         error,
-        "cannot receive answers on 192.0.2.77:0; set --giaddr to an address of this host"
+        "cannot listen for replies on 192.0.2.77:0; set --giaddr to one of this host's addresses"
     );
 }
 
@@ -316,7 +317,10 @@ async fn only_a_server_that_has_the_secret_is_believed() {
 
     plan.mode = QueryMode::Bulk;
     let error = collect(&plan, |_| ()).await.expect_err("not over TCP").to_string();
-    assert_eq!(error, "shared secrets authenticate only UDP queries; over TCP use --tls");
+    assert_eq!(
+        error,
+        "shared secrets can authenticate only UDP queries; for TCP queries, use --tls"
+    );
 }
 
 #[tokio::test]
@@ -326,7 +330,7 @@ async fn a_query_by_remote_id_needs_a_port_that_servers_answer_to() {
     let mut plan = plan(QueryMode::Udp, Dialect::Rfc, &[server.address], [key]);
     let error = collect(&plan, |_| ()).await.expect_err("any port").to_string();
     assert!(
-        error.starts_with("over UDP, servers send replies to a query by remote-id only to port 67"),
+        error.starts_with("the reply to a UDP query by remote-id is always sent to port 67"),
         "{error}"
     );
     let free = UdpSocket::bind("127.0.0.1:0").await.expect("a free port");
@@ -410,8 +414,10 @@ async fn an_answer_about_another_client_is_ignored_and_counted() {
     let serving =
         server.serve(|query| ServerMessage::new(ACTIVE, query.xid).about([10, 0, 0, 1]).mac(8));
     let collected = run(&plan, serving).await;
-    let expected =
-        format!("{} replied about a different address or client than was queried", server.address);
+    let expected = format!(
+        "the reply from {} does not match the address or client in the query",
+        server.address
+    );
     assert_eq!(errors(&collected), [Some(expected)]);
     assert_eq!((collected.known.len(), collected.reports[0].ignored_count), (0, 1));
 }

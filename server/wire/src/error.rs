@@ -113,13 +113,13 @@ impl DecodeReason {
             Self::Truncated => "message is too short for the DHCP header and magic cookie",
             Self::TooLong => "message exceeds the maximum size",
             Self::InvalidOp => "op field is neither BOOTREQUEST nor BOOTREPLY",
-            Self::HardwareLength => "hardware address longer than its field",
+            Self::HardwareLength => "hardware address length exceeds the size of the chaddr field",
             Self::UnknownCookie => "unknown cookie",
-            Self::OptionTruncated => "option extends past its field",
+            Self::OptionTruncated => "option extends past the end of the field that contains it",
             Self::OptionLength => "option has an invalid length",
             Self::OptionValue => "option has invalid contents",
-            Self::OptionOverload => "option overload is invalid",
-            Self::SubOptionTruncated => "relay agent sub-option extends past its option",
+            Self::OptionOverload => "Option Overload (option 52) is invalid",
+            Self::SubOptionTruncated => "relay agent sub-option extends past the end of option 82",
             Self::SubOptionLength => "relay agent sub-option has an invalid length",
             Self::SubOptionValue => "relay agent sub-option has invalid contents",
         }
@@ -139,7 +139,7 @@ pub enum FrameError {
         len_max: usize,
     },
     /// The size in a frame is too short for a message: 240 octets in DHCPv4, and 4 in DHCPv6.
-    #[error("frame of {len} octets is too short for a message")]
+    #[error("frame of {len} octets is too short to contain a DHCP message")]
     TooShort {
         /// The size in the frame, in octets.
         len: usize,
@@ -157,10 +157,10 @@ pub enum NotWritten {
     #[error("option is already present")]
     Duplicate,
     /// Only the writer itself sets Pad, End and Option Overload.
-    #[error("Pad, End and Option Overload cannot be set explicitly")]
+    #[error("the Pad, End and Option Overload options cannot be set explicitly")]
     Reserved,
     /// The text is longer than `sname` or `file` with its final NUL.
-    #[error("text does not fit its header field")]
+    #[error("text is too long for the DHCP header field")]
     FieldTooLong,
     /// `sname` or `file` has options already.
     #[error("header field is already used for options")]
@@ -188,7 +188,7 @@ pub enum TextError {
     #[error("a value is required")]
     Missing,
     /// The format has one value, or none for a flag.
-    #[error("{given} values given, at most {most} allowed")]
+    #[error("too many values: {given} given, but the maximum is {most}")]
     TooMany {
         /// The number of given values.
         given: usize,

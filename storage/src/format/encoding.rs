@@ -77,7 +77,7 @@ pub fn encode_batch_of<P: AsRef<[u8]>>(
 /// # Errors
 /// See [`decode`].
 pub fn decode_batch(bytes: &[u8]) -> Result<Batch, StorageError> {
-    let what = "batch of commands";
+    let what = "a batch of commands";
     let (version, batch) = split_version(bytes, what)?;
     read_whole(version, batch, what, Batch::read)
 }
@@ -152,7 +152,7 @@ pub fn encode_globals(globals: &Globals) -> Vec<u8> {
 /// # Errors
 /// See [`decode`].
 pub fn decode_globals(bytes: &[u8]) -> Result<Globals, StorageError> {
-    decode_record(bytes, "members, settings and ownership")
+    decode_record(bytes, "the cluster metadata")
 }
 
 /// Encodes the network configuration of a ledger in which `version` is in force.
@@ -217,7 +217,7 @@ pub fn encode_names(version: Version, entry: &NameEntry) -> Vec<u8> {
 /// # Errors
 /// See [`decode`].
 pub fn decode_names(bytes: &[u8]) -> Result<NameEntry, StorageError> {
-    decode(bytes, "DNS names of an address")
+    decode(bytes, "the DNS names for an address")
 }
 
 /// Encodes a host of a ledger in which `version` is in force.

@@ -87,7 +87,9 @@ pub(crate) mod log {
     }
 
     pub(crate) fn entry_index(key: &[u8]) -> Result<u64, StorageError> {
-        let key = key.try_into().map_err(|_| StorageError::Corrupt { what: "log entry key" })?;
+        let key = key
+            .try_into()
+            .map_err(|_| StorageError::Corrupt { what: "the key of a Raft log entry" })?;
         Ok(u64::from_be_bytes(key))
     }
 
@@ -107,8 +109,9 @@ pub(crate) mod log {
     }
 
     pub(crate) fn purged_parts(value: &[u8]) -> Result<(u64, Bytes), StorageError> {
-        let (index, note) =
-            value.split_first_chunk().ok_or(StorageError::Corrupt { what: "log purge mark" })?;
+        let (index, note) = value
+            .split_first_chunk()
+            .ok_or(StorageError::Corrupt { what: "the Raft log's compaction marker" })?;
         Ok((u64::from_be_bytes(*index), Bytes::copy_from_slice(note)))
     }
 

@@ -72,7 +72,7 @@ fn id_of(octets: &[u8]) -> Option<EventId> {
 
 /// The events of a record with their ids.
 fn events_of(key: &[u8], value: &[u8]) -> Result<Vec<(EventId, Event)>, StorageError> {
-    let first = id_of(key).ok_or(StorageError::Corrupt { what: "the id of an event" })?;
+    let first = id_of(key).ok_or(StorageError::Corrupt { what: "an event ID" })?;
     let value = value.split_first().ok_or(StorageError::Corrupt { what: "an event" })?.1;
     let events = (0..).zip(encoding::decode_events(value)?);
     Ok(events.map(|(number, event)| (EventId { number, ..first }, event)).collect())

@@ -29,12 +29,13 @@ pub(super) fn damage_of(data_dir: &Path) -> Result<Option<String>, StorageError>
         Err(cause) => return Ok(Some(cause)),
     };
     if manifest(&path).map_err(unstamped)? < stamp.manifest {
-        return Ok(Some("its manifest was truncated or rolled back".to_owned()));
+        return Ok(Some("the database manifest was truncated or rolled back".to_owned()));
     }
     let (found, HistoryStamp { synced, needed, .. }) = (db.latest_sequence_number(), stamp);
     if found < needed {
         return Ok(Some(format!(
-            "its last write is number {found}, but writes up to {synced} were synced"
+            "the database ends at write {found}, although writes up to {synced} had been synced to \
+             disk"
         )));
     }
     if found < synced {
@@ -64,7 +65,7 @@ impl StampFile {
     pub(super) fn create(data_dir: &Path, history: &History) -> Result<StampFile, StorageError> {
         let file = File::create(data_dir.join(STAMP)).map_err(unstamped)?;
         let mut created = StampFile { file, stamp: HistoryStamp::default() };
-        history.db.flush_wal(true).map_err(|e| StorageError::write(DATABASE, "its start", e))?;
+        history.db.flush_wal(true).map_err(|e| StorageError::write(DATABASE, "startup", e))?;
         created.stamp.synced = history.db.latest_sequence_number();
         created.image_flushed(history)?;
         Ok(created)
@@ -86,7 +87,7 @@ impl StampFile {
 }
 
 fn unstamped(source: io::Error) -> StorageError {
-    StorageError::write(DATABASE, "its stamp", source)
+    StorageError::write(DATABASE, "sync marker", source)
 }
 
 /// The place at which the check of a history goes on. The default is its beginning.

@@ -95,7 +95,7 @@ impl History {
     pub(crate) fn set_complete_since(&self, moment: Timestamp) -> Result<(), StorageError> {
         let value = moment.0.to_be_bytes();
         let written = self.db.put(COMPLETE_SINCE, value);
-        written.map_err(|source| StorageError::write(DATABASE, "beginning", source))
+        written.map_err(|source| StorageError::write(DATABASE, "start time", source))
     }
 
     /// The moment since which no holding is missing.
@@ -136,7 +136,7 @@ impl History {
         let mut options = WriteOptions::default();
         options.set_sync(true);
         let written = self.db.write_opt(batch, &options);
-        written.map_err(|source| StorageError::write(DATABASE, "holdings", source))
+        written.map_err(|source| StorageError::write(DATABASE, "lease history", source))
     }
 
     /// Does the same as [`History::find_in`] for IPv4.
@@ -221,7 +221,7 @@ impl History {
             return Ok(());
         }
         let (first, end) = ([0, 0], day.to_be_bytes());
-        let failed = |source| StorageError::write(DATABASE, "old days", source);
+        let failed = |source| StorageError::write(DATABASE, "expired history", source);
         let mut batch = WriteBatch::default();
         batch.delete_range(first, end);
         self.db.write(batch).map_err(failed)?;

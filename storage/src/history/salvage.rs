@@ -53,7 +53,7 @@ impl History {
 }
 
 fn unwritten(source: rocksdb::Error) -> StorageError {
-    StorageError::write(DATABASE, "its repair", source)
+    StorageError::write(DATABASE, "repair", source)
 }
 
 impl Iterator for HistorySalvage {

@@ -149,7 +149,7 @@ fn read_origin(file: &mut impl Read) -> Result<BackupOrigin, StorageError> {
         return Err(DAMAGED);
     }
     match read_frame(file)? {
-        (ORIGIN, origin) => encoding::decode(&origin, "the origin of a backup"),
+        (ORIGIN, origin) => encoding::decode(&origin, "the backup's metadata"),
         _ => Err(DAMAGED),
     }
 }

@@ -94,7 +94,7 @@ impl Generations {
         let number = |bytes| std::str::from_utf8(bytes).ok()?.trim().parse::<u64>().ok();
         let named = pointer.as_deref().and_then(number);
         let (mut leftovers, unusable) = list(data_dir)
-            .map_err(|error| StorageError::read(DATABASE, "the list of its directories", error))?;
+            .map_err(|error| StorageError::read(DATABASE, "the directory listing", error))?;
         let current = match (named, &leftovers[..]) {
             (Some(named), usable) if usable.contains(&named) => named,
             (_, [only]) => *only,
@@ -110,7 +110,7 @@ impl Generations {
         // RocksDB would create an empty database there, and delete the tables as obsolete.
         if !is_new && !generation_dir(data_dir, current).join(ROCKSDB_CURRENT).exists() {
             return Err(StorageError::Corrupt {
-                what: "the lease database, whose CURRENT file is missing,",
+                what: "the lease database (its CURRENT file is missing)",
             });
         }
         leftovers.retain(|other| *other != current);

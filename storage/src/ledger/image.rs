@@ -68,9 +68,9 @@ impl Records {
         if replaces == Replaces::OtherRelayId {
             let old = db
                 .get_pinned_cf(column_family(db, schema::BINDINGS)?, address_key(address))
-                .map_err(|e| StorageError::read(DATABASE, "a binding", e))?
+                .map_err(|e| StorageError::read(DATABASE, "a lease", e))?
                 .ok_or(StorageError::Corrupt {
-                    what: "a lease that is missing from the lease database",
+                    what: "a lease (its database record is missing)",
                 })?;
             old_key = index_key_of(&encoding::decode_binding(&old)?);
         }
@@ -119,7 +119,7 @@ pub(crate) fn read_bindings(
     Ok(std::iter::from_fn(move || {
         let Some(binding) = records.value().map(encoding::decode_binding) else {
             let failure = records.status().err()?;
-            return Some(Err(StorageError::read(DATABASE, "a binding", failure)));
+            return Some(Err(StorageError::read(DATABASE, "a lease", failure)));
         };
         records.next();
         Some(binding)
@@ -162,7 +162,7 @@ pub(crate) fn write_names(
 pub(crate) fn read_names(db: &DB, mut take: impl FnMut(NameEntry)) -> Result<(), StorageError> {
     for record in db.iterator_cf(column_family(db, schema::NAMES)?, IteratorMode::Start) {
         let (_, value) =
-            record.map_err(|e| StorageError::read(DATABASE, "DNS names of an address", e))?;
+            record.map_err(|e| StorageError::read(DATABASE, "the DNS names for an address", e))?;
         take(encoding::decode_names(&value)?);
     }
     Ok(())
@@ -233,14 +233,14 @@ pub(crate) fn address_key(address: LeaseKey) -> [u8; 8] {
 pub(crate) fn address_of(octets: &[u8]) -> Result<LeaseKey, StorageError> {
     <[u8; 8]>::try_from(octets)
         .map(|octets| LeaseKey::from_bits(u64::from_be_bytes(octets)))
-        .map_err(|_| StorageError::Corrupt { what: "an address in an index" })
+        .map_err(|_| StorageError::Corrupt { what: "an address in a database index" })
 }
 
 pub(crate) fn column_family<'a>(
     db: &'a DB,
     name: &'static str,
 ) -> Result<&'a ColumnFamily, StorageError> {
-    db.cf_handle(name).ok_or(StorageError::Corrupt { what: "the set of column families" })
+    db.cf_handle(name).ok_or(StorageError::Corrupt { what: "the list of RocksDB column families" })
 }
 
 pub(crate) fn flush_database(db: &DB) -> Result<(), StorageError> {
@@ -319,8 +319,8 @@ pub(crate) fn audit_hosts(db: &DB, hosts: &HostTable) -> Result<(), StorageError
     read_hosts(db, |host| same &= in_memory.next().is_some_and(|known| **known == host))?;
     match same && in_memory.next().is_none() {
         true => Ok(()),
-        false => {
-            Err(StorageError::Corrupt { what: "hosts (the stored and in-memory copies differ)" })
-        }
+        false => Err(StorageError::Corrupt {
+            what: "host reservations (the stored and in-memory copies differ)",
+        }),
     }
 }

@@ -66,7 +66,7 @@ impl Past {
         let (db, snapshot) = (self.snapshot.borrow_owner(), self.snapshot.borrow_dependent());
         let record = snapshot
             .get_pinned_cf(column_family(db, schema::BINDINGS)?, address_key(address))
-            .map_err(|e| StorageError::read(DATABASE, "a binding", e))?;
+            .map_err(|e| StorageError::read(DATABASE, "a lease", e))?;
         record.map(|record| encoding::decode_binding(&record)).transpose()
     }
 

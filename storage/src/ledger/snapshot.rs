@@ -110,7 +110,7 @@ impl LedgerStore {
             .unwrap_or_else(|| encoding::encode_settings(Version::FIRST, &Settings::default()));
         let all = |name| Ok(snapshot.iterator_cf(column_family(&db, name)?, IteratorMode::Start));
         let bindings = all(schema::BINDINGS)?
-            .map(|record| record.map_err(|e| StorageError::read("ledger", "a binding", e)));
+            .map(|record| record.map_err(|e| StorageError::read("ledger", "a lease", e)));
         let version = encoding::decode_globals(&globals)?.version;
         let bindings = journaled.over(bindings, (version, header.ledger_index));
         let identifiers = all(schema::IDENTIFIERS)?.map(|record| match record {
@@ -119,7 +119,9 @@ impl LedgerStore {
         });
         let names = all(schema::NAMES)?.map(|record| match record {
             Ok((_, value)) => Ok(value),
-            Err(source) => Err(StorageError::read("ledger", "DNS names of an address", source)),
+            Err(source) => {
+                Err(StorageError::read("ledger", "the DNS names for an address", source))
+            }
         });
         let hosts = all(schema::HOSTS)?.map(|record| match record {
             Ok((_, value)) => Ok(value),
@@ -309,7 +311,7 @@ impl<R: Read> SnapshotReader<R> {
         let (SETTINGS, settings) = read_frame(&mut file)? else { return Err(DAMAGED) };
         let Globals { version, .. } = encoding::decode_globals(&globals)?;
         encoding::decode_settings(&settings)?;
-        let header = encoding::decode(&header, "the header of a snapshot")?;
+        let header = encoding::decode(&header, "the snapshot header")?;
         Ok(SnapshotReader {
             file,
             header,
@@ -509,7 +511,7 @@ impl<'a, R: Read, W: Fn(WriteBatch) -> Result<(), StorageError>> Filling<'a, R, 
 }
 
 fn not_written(source: rocksdb::Error) -> StorageError {
-    StorageError::write("ledger", "the leases in a snapshot", source)
+    StorageError::write("ledger", "storing the leases from a snapshot", source)
 }
 
 impl<R: Read, W: Fn(WriteBatch) -> Result<(), StorageError>> Iterator for Filling<'_, R, W> {

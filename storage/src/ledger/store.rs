@@ -284,7 +284,7 @@ impl LedgerStore {
         let mut records = 0;
         let family = column_family(db, schema::BINDINGS)?;
         for record in db.iterator_cf(family, IteratorMode::Start) {
-            let (_, value) = record.map_err(|e| StorageError::read(DATABASE, "a binding", e))?;
+            let (_, value) = record.map_err(|e| StorageError::read(DATABASE, "a lease", e))?;
             let binding = encoding::decode_binding(&value)?;
             if view.binding(binding.address) != Some(&binding) {
                 return Err(StorageError::Corrupt {
@@ -304,7 +304,9 @@ impl LedgerStore {
         let found: Result<Vec<Vec<u8>>, _> =
             found.map(|entry| entry.map(|(key, _)| key.into_vec())).collect();
         if found.map_err(|e| StorageError::read(DATABASE, "an index", e))? != expected {
-            return Err(StorageError::Corrupt { what: "an index that does not match its records" });
+            return Err(StorageError::Corrupt {
+                what: "a database index (it does not match the lease records)",
+            });
         }
         Ok(())
     }
@@ -436,7 +438,7 @@ impl LedgerStore {
             }
         };
         std::thread::Builder::new().name("ledger-image".into()).spawn(thread).map(drop).map_err(
-            |source| StorageError::write(DATABASE, "startup of the database writer thread", source),
+            |source| StorageError::write(DATABASE, "starting the database writer thread", source),
         )
     }
 
@@ -505,7 +507,7 @@ fn load(
     let bindings =
         bindings.map_while(|binding| binding.map_err(|error| failure = Some(error)).ok()).fuse();
     let mut table = Table::from_image(globals, bindings)
-        .map_err(|source| StorageError::read(DATABASE, "the bindings", source))?;
+        .map_err(|source| StorageError::read(DATABASE, "the leases", source))?;
     read_names(db, |entry| table.load_names(entry))?;
     read_hosts(db, |host| table.load_host(host))?;
     let ImageHeader { position, membership, index, .. } = header;

@@ -86,7 +86,7 @@ impl ExaminedLog {
 /// With an older manifest, the writes between its tables and the write-ahead log are missing.
 fn with_newest_manifest(db: DB, stamp: Option<Stamp>) -> Result<DB, String> {
     match stamp.is_some_and(|stamp| side_files::oldest_wal(&db) < stamp.oldest_wal) {
-        true => Err("its MANIFEST lacks changes that were synced".to_owned()),
+        true => Err("the MANIFEST file is missing changes that had been synced to disk".to_owned()),
         false => Ok(db),
     }
 }
@@ -105,9 +105,11 @@ fn lost_writes(
     let Some(stamp) = stamp else { return Ok(None) };
     Ok(match stamp.sequence.saturating_sub(db.latest_sequence_number()) {
         // After a power failure the stamp may be behind.
-        0 if wals.is_empty() => Some("its write-ahead log is missing".to_owned()),
+        0 if wals.is_empty() => Some("the write-ahead log is missing".to_owned()),
         0 => None,
-        lost => Some(format!("it lacks at least {lost} writes that were synced")),
+        lost => Some(format!(
+            "the database is missing at least {lost} writes that had been synced to disk"
+        )),
     })
 }
 

@@ -109,7 +109,9 @@ impl Salvage {
             }
             follows
         })?;
-        follows.then_some(()).ok_or(StorageError::Corrupt { what: "the order of log entries" })
+        follows
+            .then_some(())
+            .ok_or(StorageError::Corrupt { what: "the Raft log (its entries are out of order)" })
     }
 
     /// Sets the log of the data directory aside, and puts this one in its place.
@@ -133,7 +135,7 @@ impl Salvage {
         let db = DB::open_cf_descriptors(&options, directory, families).map_err(|source| {
             StorageError::Open { database: "log", path: directory.into(), source: Arc::new(source) }
         })?;
-        let failed = |source| StorageError::write("log", "its repair", source);
+        let failed = |source| StorageError::write("log", "repair", source);
         let put = |family, key: &[u8], value: &[u8]| {
             db.put_cf(column_family(&db, family), key, value).map_err(failed)
         };

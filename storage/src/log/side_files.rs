@@ -167,5 +167,5 @@ fn private() -> fs::OpenOptions {
 }
 
 fn failed(source: io::Error) -> StorageError {
-    StorageError::write("log", "the write of log-stamp or log-marks", source)
+    StorageError::write("log", "updating the `log-stamp` or `log-marks` file", source)
 }

@@ -511,7 +511,9 @@ impl Refusal {
 impl std::fmt::Display for Refusal {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(match self {
-            Refusal::NotServer => "the sender is not a server of this cluster",
+            Refusal::NotServer => {
+                "the member that submitted the change is not a server in this cluster"
+            }
             Refusal::StaleSession => {
                 "the server was isolated or restarted after it submitted the change"
             }
@@ -523,52 +525,71 @@ impl std::fmt::Display for Refusal {
             Refusal::ReservedForAnother => "the address is reserved for another client",
             Refusal::NotOwner => "the address belongs to another server",
             Refusal::Disowned => "the address is being transferred between servers",
-            Refusal::Declined => "the address is quarantined after a decline",
+            Refusal::Declined => "the address is quarantined because a client declined it",
             Refusal::NoSuchBinding => "the client does not hold this address",
-            Refusal::PromisedSince => "the client has since acquired the address again",
+            Refusal::PromisedSince => "the client has acquired the address again in the meantime",
             Refusal::MemberIdUsed => "the member ID is in use, or belonged to a former member",
             Refusal::NoSuchMember => "there is no such member",
             Refusal::LastServer => {
                 "the member is the last active server, so no other server could answer its clients"
             }
-            Refusal::RevisionChanged => "the configuration was changed concurrently",
-            Refusal::BadBuckets => "the bucket map includes a member that is not a server",
-            Refusal::NotSettled => "not all servers have confirmed the release of the address yet",
-            Refusal::MergeGap => "an earlier journal record has not been merged yet",
-            Refusal::EpochChanged => "a partner-down or a restore has started a new cluster epoch",
+            Refusal::RevisionChanged => {
+                "the configuration was changed by another request in the meantime"
+            }
+            Refusal::BadBuckets => {
+                "the load-balancing hash buckets must all be assigned to servers"
+            }
+            Refusal::NotSettled => {
+                "some servers have not yet confirmed that they stopped allocating the address"
+            }
+            Refusal::MergeGap => {
+                "journal records must be merged in order, and an earlier record is still missing"
+            }
+            Refusal::EpochChanged => {
+                "a partner-down or a restore took place after the change was submitted"
+            }
             Refusal::NotWhileIsolated => "this change requires a quorum",
             Refusal::NoAuthority => {
                 "the time limit for granting leases without a quorum has expired"
             }
             Refusal::UnseenPromises => {
-                "the address is in hold-down, because it may have a lease that is unknown to \
-                 this cluster"
+                "the address is in hold-down, because a former member may have leased it without \
+                 this cluster's knowledge"
             }
             Refusal::ServerMissing => {
-                "an unreachable server could assign the same addresses; start or remove it first"
+                "a server is unreachable and could assign the same addresses; start or remove that \
+                 server first"
             }
-            Refusal::HostChanged => "the host was changed or removed concurrently",
+            Refusal::HostChanged => {
+                "the host was changed or removed by another request in the meantime"
+            }
             Refusal::HostExists => "a host with this name already exists",
             Refusal::HostKeyTaken => {
-                "another host, or a reservation in network.toml, has one of the same identifiers"
+                "one of the identifiers is already used by another host or by a reservation in \
+                 network.toml"
             }
             Refusal::HostAddressTaken => {
-                "an address would be reserved both for a host and for another client"
+                "the same address would be reserved for two different clients"
             }
             Refusal::TokenExists => "a token with this name already exists",
-            Refusal::TooManyTokens => "the cluster would have too many tokens; remove some",
-            Refusal::TokenRemovedSince => "tokens were removed concurrently; try again",
-            Refusal::WrongKey => "the IPv6 lease does not belong to this pool or prefix length",
+            Refusal::TooManyTokens => {
+                "the maximum number of tokens would be exceeded; remove unused tokens first"
+            }
+            Refusal::TokenRemovedSince => {
+                "a token was removed while this request was in progress; try again"
+            }
+            Refusal::WrongKey => "the IPv6 lease does not match the pool or its prefix length",
             Refusal::SharedKey => {
-                "two reserved IPv6 addresses of one /64 have the same hash; choose a different \
-                 address for the new reservation"
+                "two reserved IPv6 addresses in the same /64 have the same internal hash; choose a \
+                 different address for the new reservation"
             }
             Refusal::Overlaps => {
-                "an IPv6 address or prefix overlaps a pool, reservation or lease of a different \
-                 length"
+                "an IPv6 address or prefix overlaps a pool, reservation or lease that has a \
+                 different prefix length"
             }
             Refusal::VpnNumberTaken => {
-                "the name of a new VPN has the same hash as another VPN name; rename the new VPN"
+                "the new VPN's name has the same internal hash as another VPN's name; rename the \
+                 new VPN"
             }
         })
     }

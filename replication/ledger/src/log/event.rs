@@ -296,7 +296,8 @@ impl FromStr for EventId {
     type Err = String;
 
     fn from_str(text: &str) -> Result<EventId, String> {
-        let wrong = || format!("`{text}` is not an event id such as 1766000000000-17-0");
+        let wrong =
+            || format!("`{text}` is not a valid event ID; use an ID such as 1766000000000-17-0");
         let mut parts = text.splitn(3, '-');
         let mut number = || parts.next()?.parse::<u64>().ok();
         let (at, index, number) = (number(), number(), number());

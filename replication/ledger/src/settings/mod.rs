@@ -35,7 +35,11 @@ impl TryFrom<(Ipv4Addr, Ipv4Addr)> for AddressRange {
     type Error = &'static str;
 
     fn try_from((first, last): (Ipv4Addr, Ipv4Addr)) -> Result<AddressRange, &'static str> {
-        if first <= last { Ok(AddressRange { first, last }) } else { Err("the range is reversed") }
+        if first <= last {
+            Ok(AddressRange { first, last })
+        } else {
+            Err("the range ends before it starts")
+        }
     }
 }
 

@@ -46,7 +46,7 @@ impl TryFrom<(VpnNumber, u8, Prefix6)> for Space {
         let space = Space::around(vpn, base.address, len);
         space
             .filter(|space| space.base == base)
-            .ok_or("the prefix lengths of the address space are inconsistent")
+            .ok_or("a stored IPv6 address range has inconsistent prefix lengths")
     }
 }
 

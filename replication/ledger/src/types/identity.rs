@@ -56,7 +56,7 @@ impl Visitor<'_> for HardwareAddressVisitor {
     type Value = HardwareAddress;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a hardware type and at most 16 octets")
+        f.write_str("a hardware type followed by an address of at most 16 octets")
     }
 
     /// Another member may have written the address, so its length is checked.

@@ -22,7 +22,7 @@ impl TryFrom<(Ipv6Addr, u8)> for Prefix6 {
 
     fn try_from((address, len): (Ipv6Addr, u8)) -> Result<Prefix6, &'static str> {
         match Prefix6::new(address, len) {
-            prefix if prefix.len != len => Err("the prefix length is above 128"),
+            prefix if prefix.len != len => Err("the prefix length must not exceed 128"),
             prefix if prefix.address != address => Err("the prefix has host bits set"),
             prefix => Ok(prefix),
         }
@@ -109,7 +109,11 @@ impl TryFrom<(Ipv6Addr, Ipv6Addr)> for Range6 {
     type Error = &'static str;
 
     fn try_from((first, last): (Ipv6Addr, Ipv6Addr)) -> Result<Range6, &'static str> {
-        if first <= last { Ok(Range6 { first, last }) } else { Err("the range is reversed") }
+        if first <= last {
+            Ok(Range6 { first, last })
+        } else {
+            Err("the range ends before it starts")
+        }
     }
 }
 

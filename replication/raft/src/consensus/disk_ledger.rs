@@ -174,7 +174,9 @@ impl SnapshotChunks for FileSnapshot {
 
     fn next_chunk(&mut self) -> io::Result<Option<Bytes>> {
         let Some(reader) = &mut self.reader else {
-            return Err(io::Error::other("a snapshot is prepared before it is read"));
+            return Err(io::Error::other(
+                "internal error: the snapshot was read before it was prepared",
+            ));
         };
         let mut chunk = Vec::with_capacity(CHUNK_BYTES);
         reader.take(CHUNK_BYTES as u64).read_to_end(&mut chunk)?;

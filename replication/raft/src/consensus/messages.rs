@@ -77,7 +77,7 @@ impl AppendResponse {
                 check_term(&vote, request.vote.leader_id.term())?;
                 Ok(Err(AppendError::HigherVote(vote)))
             }
-            _ => Err(Malformed { what: "append response: it does not match the request" }),
+            _ => Err(Malformed { what: "AppendEntries response (it does not match the request)" }),
         }
     }
 
@@ -123,7 +123,7 @@ pub(crate) fn encode_stream_result<RT: AsyncRuntime>(result: &AppendResult<Types
 pub(crate) fn decode_stream_result<RT: AsyncRuntime>(
     body: Bytes,
 ) -> Result<AppendResult<Types<RT>>, Malformed> {
-    let mut reader = Reader::new("append stream response", body);
+    let mut reader = Reader::new("streamed AppendEntries response", body);
     let result = match reader.u8()? {
         DONE => Ok(reader.option(Reader::log_id)?),
         CONFLICT => Err(AppendError::Conflict { log_id: reader.log_id()?, hint: None }),
@@ -207,7 +207,7 @@ pub(crate) fn encode_transfer_response<RT: AsyncRuntime>(
 pub(crate) fn decode_transfer_response<RT: AsyncRuntime>(
     body: Bytes,
 ) -> Result<TransferLeaderResponse<Types<RT>>, Malformed> {
-    let mut reader = Reader::new("leader transfer response", body);
+    let mut reader = Reader::new("leadership transfer response", body);
     let response = match reader.u8()? {
         DONE => Ok(()),
         HIGHER_VOTE => Err(TransferLeaderError::VoteChanged {

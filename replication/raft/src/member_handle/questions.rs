@@ -53,7 +53,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         if server == self.me() {
             return self.answer_question(question).await;
         }
-        let peer = self.peer(server).ok_or("the server is no longer a member")?;
+        let peer = self.peer(server).ok_or("the server is no longer a member of the cluster")?;
         let lane = peer.lane(Lane::Control);
         let answer = lane.call(kind::QUESTION, question, limits::QUESTION_TIMEOUT).await;
         answer.map_err(|error| error.to_string())

@@ -116,7 +116,7 @@ impl Credentials {
         let authority = self.authority.as_ref();
         let key = authority.and_then(|authority| authority.key.as_ref().zip(Some(authority)));
         let Some((key, authority)) = key else {
-            let reason = "only servers of a cluster can issue certificates".to_owned();
+            let reason = "only servers that belong to a cluster can issue certificates".to_owned();
             return Err(TransportError::Tls { reason });
         };
         let issuer_key = KeyPair::from_pem(key).map_err(unusable)?;
@@ -186,7 +186,7 @@ impl Credentials {
     /// Reads the text of the file.
     pub(crate) fn from_text(text: &str) -> Result<Credentials, Malformed> {
         const END: &str = "-----END ";
-        const MALFORMED: Malformed = Malformed { what: "file with the keys of this member" };
+        const MALFORMED: Malformed = Malformed { what: "member key file" };
         let mut blocks = Vec::new();
         let mut rest = text;
         while let Some(end) = rest.find(END) {
@@ -236,7 +236,7 @@ impl ShownKey {
             .map_err(|error| TransportError::Tls { reason: error.to_string() })?;
         let key = parsed.subject_public_key_info();
         let point = key.as_ref().strip_prefix(&P256_KEY_PREFIX[..]);
-        let reason = "the key of the new member is not a P-256 key".to_owned();
+        let reason = "the new member's key is not a P-256 key".to_owned();
         Ok(ShownKey(point.ok_or(TransportError::Tls { reason })?.to_vec()))
     }
 }

@@ -61,7 +61,7 @@ pub(crate) fn encode_id_request(token: u128, present: MemberId) -> Bytes {
 }
 
 pub(crate) fn decode_id_request(body: Bytes) -> Result<(u128, MemberId), Malformed> {
-    let mut reader = Reader::new("request for an id", body);
+    let mut reader = Reader::new("member ID request", body);
     let (token, present) = (reader.u128()?, MemberId(reader.u64()?));
     reader.finish((token, present))
 }
@@ -137,10 +137,10 @@ impl LeaderRequest {
         match self {
             LeaderRequest::Admit(_) => "adding the member",
             LeaderRequest::Remove(_) => "removing the member",
-            LeaderRequest::Transfer(_) => "transferring the leadership",
+            LeaderRequest::Transfer(_) => "transferring leadership",
             LeaderRequest::Drain(_) => "draining the member",
             LeaderRequest::Undrain(_) => "undraining the member",
-            LeaderRequest::Move(..) => "changing the address of the member",
+            LeaderRequest::Move(..) => "changing the member's address",
             LeaderRequest::AddFormer(..) => "recording the former member",
         }
     }

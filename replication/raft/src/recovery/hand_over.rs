@@ -215,7 +215,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         };
         if has_ipv6 && needs_salt {
             let salt = Salt(self.entropy.draw().map_err(stopped)?);
-            self.commit_one(Command::SetSalt(salt), "merging the records").await?;
+            self.commit_one(Command::SetSalt(salt), "merging the lease records").await?;
         }
         let commands = merges.into_iter().map(|merge| {
             let record = JournalRecord { member, ..merge.record };
@@ -226,7 +226,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             match outcome {
                 Ok(Outcome::Merged(merged)) => conflicts += u64::from(merged == Merged::Conflict),
                 Ok(Outcome::Refused(refusal)) => return Err(ReplicationError::Refused { refusal }),
-                _ => return Err(ReplicationError::NoQuorum { what: "merging the records" }),
+                _ => return Err(ReplicationError::NoQuorum { what: "merging the lease records" }),
             }
         }
         let view = self.ledger.view();
@@ -283,7 +283,7 @@ impl HandOverRequest {
     }
 
     pub(crate) fn decode(body: Bytes) -> Result<HandOverRequest, Malformed> {
-        let mut reader = Reader::new("records of a replaced member", body);
+        let mut reader = Reader::new("lease records from a replaced member", body);
         let (token, lineage) = (reader.u128()?, Lineage::read(&mut reader)?);
         let member = MemberId(reader.u64()?);
         let encoded_merges = reader.list(Reader::bytes)?;

@@ -98,7 +98,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
 
 impl ClusterKeys {
     fn decode(BackupKeys(octets): BackupKeys) -> Result<ClusterKeys, Malformed> {
-        let mut reader = Reader::new("keys of a backup", octets.into());
+        let mut reader = Reader::new("cluster keys in the backup", octets.into());
         let cluster_key = ClusterKey::from_octets(reader.array()?);
         let credentials = reader.option(Reader::text)?;
         reader.finish(ClusterKeys { cluster_key, credentials })

@@ -73,7 +73,7 @@ impl Notice {
     }
 
     pub(crate) fn decode(bytes: Bytes) -> Result<Notice, Malformed> {
-        let mut reader = Reader::new("notice of a restore", bytes);
+        let mut reader = Reader::new("cluster restore notification", bytes);
         let (lineage, writer) = (Lineage::read(&mut reader)?, MemberId(reader.u64()?));
         let (key, signature) = (reader.bytes()?, reader.bytes()?);
         reader.finish(Notice { lineage, writer, key, signature })
@@ -140,7 +140,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     async fn send_notice(&self, notice: &Bytes, address: &str) -> Result<Answer, TransportError> {
         let lane = self.open_join_lane(address, self.peers.transport().authority()).await?;
         let answer = lane.call(kind::NOTICE, notice.clone(), limits::LAST_CALL_TIMEOUT).await?;
-        let code = Reader::new("answer to a notice", answer).u8()?;
+        let code = Reader::new("response to a cluster restore notification", answer).u8()?;
         let known = [Answer::Replaced, Answer::Outranks].into_iter().find(|it| *it as u8 == code);
         Ok(known.unwrap_or(Answer::Unconcerned))
     }
@@ -168,7 +168,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         }
         if !self.identity.is_key_of_server(*writer, key) {
             return Err(format!(
-                "member {writer}, which took the backup, is not a server of this cluster"
+                "member {writer}, which took the backup, is not a server in this cluster"
             ));
         }
         match is_signed(key, &signed_octets(*lineage), signature) {

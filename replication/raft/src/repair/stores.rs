@@ -55,7 +55,9 @@ struct Repairer<'a> {
 impl Repairer<'_> {
     fn repair(&self, log: ExaminedLog, ledger: ExaminedLedger) -> Result<(), ReplicationError> {
         let is_behind = log.purged_index() > ledger.image.as_ref().map(|(index, _)| *index);
-        let behind = || "it is missing, or older than the first entry of the log".to_owned();
+        let behind = || {
+            "the database is missing, or is older than the first entry in the Raft log".to_owned()
+        };
         let of_ledger = ledger.damage.or_else(|| is_behind.then(behind));
         let of_log = log.damage().map(str::to_owned);
         let (database, cause) = match (&of_ledger, &of_log) {

@@ -38,7 +38,7 @@ impl Answer {
     }
 
     pub(crate) fn decode(body: Bytes) -> Result<Answer, Malformed> {
-        let mut reader = Reader::new("answer to a repair", body);
+        let mut reader = Reader::new("response to a database repair request", body);
         let (term, last) = (reader.u64()?, reader.option(Reader::log_id)?);
         let (is_damaged, version) = (reader.bool()?, reader.u8()?);
         let (membership, removed) = (reader.option(Reader::membership)?, reader.list(Reader::u64)?);

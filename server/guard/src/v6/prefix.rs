@@ -56,7 +56,7 @@ impl FromStr for Ipv6Prefix {
         let (address, length) = text.split_once('/').unwrap_or((text, "128"));
         let (Ok(address), Ok(length @ 0..=128)) = (address.parse(), length.parse()) else {
             return Err(format!(
-                "`{text}` is not an IPv6 address or prefix; for example, \"2001:db8::/48\""
+                "`{text}` is not an IPv6 address or prefix; use a value such as \"2001:db8::/48\""
             ));
         };
         let prefix = Ipv6Prefix::new(address, length);

@@ -50,7 +50,7 @@ pub enum TlsFileError {
         reason: String,
     },
     /// The certificate authority of the requestors.
-    #[error("the certificate authority of the requestors cannot be used: {reason}")]
+    #[error("the CA certificate for verifying requestors cannot be used: {reason}")]
     ClientAuthority {
         /// The error in it.
         reason: String,

@@ -174,7 +174,7 @@ fn report(declined: Option<VpnAddress>, outcome: &Outcome) -> Result<CommandResu
         tracing::warn!(
             target: targets::TRANSMIT,
             %address,
-            "dhcp.decline: a client found its address in use"
+            "dhcp.decline: a client reported that its address is already in use"
         );
     }
     Ok(CommandResult::Recorded)

@@ -114,7 +114,7 @@ fn report(reply: &PendingReply) {
         tracing::warn!(
             target: targets::TRANSMIT,
             %address,
-            "dhcp6.decline: a client found its address in use"
+            "dhcp6.decline: a client reported that its address is already in use"
         );
     }
 }

@@ -95,7 +95,11 @@ fn read(mut root: Section<'_>) -> Option<ConcentratorSettings> {
     let relay = match root.section("relay") {
         Some(section) => read_relay(section),
         None => {
-            root.fail("relay", "missing section; add [relay] with servers = [\"192.0.2.1\"]");
+            root.fail(
+                "relay",
+                "missing section; add a [relay] section with a line such as servers = \
+                 [\"192.0.2.1\"]",
+            );
             None
         }
     };
@@ -103,7 +107,8 @@ fn read(mut root: Section<'_>) -> Option<ConcentratorSettings> {
     if interfaces.is_none() {
         root.fail(
             "interface",
-            "missing; add an [[interface]] with name = \"eth1\" for each link with clients",
+            "missing; add an [[interface]] section for each client-facing interface, with a line \
+             such as name = \"eth1\"",
         );
     }
     let interfaces = interfaces.map(|list| read_interfaces(&list, relay.as_ref()));
@@ -118,7 +123,7 @@ fn read(mut root: Section<'_>) -> Option<ConcentratorSettings> {
         .unwrap_or(GuardSettings { opens_without_server: true, host_routes: false });
     let leasequery = root.section("leasequery").map(read_leasequery).unwrap_or(usual_leasequery());
     let metrics = root.section("metrics").and_then(|mut section| {
-        let listen = section.need("listen", "for example, listen = \"127.0.0.1:9467\"");
+        let listen = section.need("listen", "add a line such as listen = \"127.0.0.1:9467\"");
         let listen = listen.and_then(|item| item.parse(value::socket));
         section.finish();
         listen
@@ -145,19 +150,20 @@ fn read(mut root: Section<'_>) -> Option<ConcentratorSettings> {
 }
 
 fn read_relay(mut section: Section<'_>) -> Option<Relay> {
-    let servers = section.need("servers", "for example, servers = [\"192.0.2.1\"]").map(|item| {
-        let servers = item.parse_each(either(server, ipv6::server));
-        if item.items().is_empty() {
-            item.fail("must list at least one DHCP server");
-        } else if item.items().len() > SERVERS_MAX {
-            item.fail(format!("must not have more than {SERVERS_MAX} servers"));
-        }
-        servers
-    });
+    let servers =
+        section.need("servers", "add a line such as servers = [\"192.0.2.1\"]").map(|item| {
+            let servers = item.parse_each(either(server, ipv6::server));
+            if item.items().is_empty() {
+                item.fail("must list at least one DHCP server");
+            } else if item.items().len() > SERVERS_MAX {
+                item.fail(format!("must not list more than {SERVERS_MAX} servers"));
+            }
+            servers
+        });
     let state_dir = section.take("state_dir").and_then(|item| {
         let path = PathBuf::from(item.text()?);
         if path.is_relative() {
-            item.fail(format!("must begin with `/`; for example, \"{STATE_DIR}\""));
+            item.fail(format!("must be an absolute path, such as \"{STATE_DIR}\""));
         }
         Some(path)
     });
@@ -187,7 +193,10 @@ fn read_relay(mut section: Section<'_>) -> Option<Relay> {
 /// Parses the address of a server. The default port is 67.
 fn server(text: &str) -> Result<SocketAddrV4, String> {
     let wrong = || {
-        format!("`{text}` is not an IPv4 address; for example, \"192.0.2.1\" or \"192.0.2.1:1067\"")
+        format!(
+            "`{text}` is not an IPv4 address; use a value such as \"192.0.2.1\" or \
+             \"192.0.2.1:1067\""
+        )
     };
     let server = match text.parse::<Ipv4Addr>() {
         Ok(address) => SocketAddrV4::new(address, BOOTP_PORT_SERVER),
@@ -222,7 +231,7 @@ fn read_interfaces(list: &ConfigValue<'_>, relay: Option<&Relay>) -> Vec<AccessI
         interfaces.push(interface);
     }
     if interfaces.len() > INTERFACES_MAX {
-        list.fail(format!("must not have more than {INTERFACES_MAX} interfaces"));
+        list.fail(format!("must not list more than {INTERFACES_MAX} interfaces"));
     }
     check_circuits(list, &interfaces, relay);
     interfaces
@@ -247,13 +256,13 @@ fn check_circuits(list: &ConfigValue<'_>, interfaces: &[AccessInterface], relay:
         let needs = [
             (has_address, "relay.address is set"),
             (has_port, "relay.source_port is set"),
-            (interface.vpn.is_some(), "it belongs to a VPN"),
+            (interface.vpn.is_some(), "the interface belongs to a VPN"),
         ];
         if let Some((_, reason)) = needs.iter().find(|(is_set, _)| *is_set)
             && interface.trusts_option_82
         {
             list.fail(format!(
-                "{} cannot trust option 82 while {reason}: that requires the relay agent to add \
+                "{} cannot trust option 82 while {reason}, because the relay agent must then add \
                  its own option 82",
                 interface.name
             ));
@@ -262,7 +271,7 @@ fn check_circuits(list: &ConfigValue<'_>, interfaces: &[AccessInterface], relay:
 }
 
 fn read_interface(mut section: Section<'_>, relay: Option<&Relay>) -> Option<AccessInterface> {
-    let name = section.need("name", "for example, name = \"eth1\"");
+    let name = section.need("name", "add a line such as name = \"eth1\"");
     let name = name.and_then(|item| item.parse(interface_name));
     let gateway = section.take("gateway").and_then(|item| item.parse(unicast));
     let networks =
@@ -274,7 +283,9 @@ fn read_interface(mut section: Section<'_>, relay: Option<&Relay>) -> Option<Acc
     let guard = section.take("guard").and_then(|item| {
         let mode = item.parse(guard_mode)?;
         if lacks_ipv4 && mode != GuardMode::Off {
-            item.fail("requires an IPv4 address in relay.servers; for IPv6, use guard6");
+            item.fail(
+                "requires an IPv4 address in relay.servers; to filter IPv6, set guard6 instead",
+            );
         }
         Some(mode)
     });
@@ -308,20 +319,20 @@ pub(crate) fn guard_mode(text: &str) -> Result<GuardMode, String> {
         "filter" => Ok(GuardMode::Filter),
         "learn" => Ok(GuardMode::Learn),
         "off" => Ok(GuardMode::Off),
-        _ => Err(format!("`{text}` is not a mode; use \"filter\", \"learn\" or \"off\"")),
+        _ => Err(format!("`{text}` is not a valid mode; use \"filter\", \"learn\" or \"off\"")),
     }
 }
 
 fn interface_name(text: &str) -> Result<String, String> {
     let is_refused = |c: char| c == '/' || c == ':' || c.is_whitespace();
     match text.is_empty() || text.len() > INTERFACE_NAME_LEN_MAX || text.contains(is_refused) {
-        true => Err(format!("`{text}` is not an interface name; for example, \"eth1\"")),
+        true => Err(format!("`{text}` is not a valid interface name; use a name such as \"eth1\"")),
         false => Ok(text.to_owned()),
     }
 }
 
 fn network(text: &str) -> Result<AttachedNetwork, String> {
-    let wrong = || format!("`{text}` is not a network; for example, \"10.9.0.0/24\"");
+    let wrong = || format!("`{text}` is not a network prefix; use a value such as \"10.9.0.0/24\"");
     let (address, len) = text.split_once('/').ok_or_else(wrong)?;
     let (address, len) = (address.parse().map_err(|_| wrong())?, len.parse().map_err(|_| wrong())?);
     if len > 32 {
@@ -339,16 +350,17 @@ fn read_static(
     mut section: Section<'_>,
     interfaces: &[AccessInterface],
 ) -> Option<Either<StaticHost, StaticHost<Ipv6Prefix>>> {
-    let interface = section.need("interface", "specify the name of an [[interface]]");
+    let interface =
+        section.need("interface", "specify the name of one of the configured interfaces");
     let interface = interface.and_then(|item| {
         item.parse(|text| {
             let found = interfaces.iter().position(|interface| interface.name == text);
             found.ok_or_else(|| format!("there is no [[interface]] named `{text}`"))
         })
     });
-    let address = section.need("address", "for example, address = \"10.9.0.250\"");
+    let address = section.need("address", "add a line such as address = \"10.9.0.250\"");
     let address = address.and_then(|item| item.parse(either(unicast, str::parse)));
-    let hardware = section.need("mac", "for example, mac = \"02:00:00:00:00:01\"");
+    let hardware = section.need("mac", "add a line such as mac = \"02:00:00:00:00:01\"");
     let hardware = hardware.and_then(|item| item.parse(mac));
     section.finish();
     // `INTERFACES_MAX` fits 16 bits.
@@ -363,9 +375,9 @@ fn read_static(
 fn mac(text: &str) -> Result<[u8; 6], String> {
     let octet = |pair: &str| u8::from_str_radix(pair, 16).ok().filter(|_| pair.len() == 2);
     let octets: Option<Vec<u8>> = text.split(':').map(octet).collect();
-    octets
-        .and_then(|octets| octets.try_into().ok())
-        .ok_or_else(|| format!("`{text}` is not a MAC address; for example, \"02:00:00:00:00:01\""))
+    octets.and_then(|octets| octets.try_into().ok()).ok_or_else(|| {
+        format!("`{text}` is not a MAC address; use a value such as \"02:00:00:00:00:01\"")
+    })
 }
 
 fn read_guard(mut section: Section<'_>) -> GuardSettings {
@@ -402,7 +414,9 @@ fn read_leasequery(mut section: Section<'_>) -> ServerQuerySettings {
         item.parse(|text| match text {
             "rfc" => Ok(Dialect::Rfc),
             "draft" => Ok(Dialect::Draft),
-            _ => Err(format!("`{text}` is not a dialect; use \"rfc\" or \"draft\"")),
+            _ => {
+                Err(format!("`{text}` is not a valid leasequery dialect; use \"rfc\" or \"draft\""))
+            }
         })
     });
     let secret = read_secret(&mut section);
@@ -420,14 +434,15 @@ fn read_leasequery(mut section: Section<'_>) -> ServerQuerySettings {
 fn read_secret(section: &mut Section<'_>) -> Option<SecretFile> {
     let id = section.take("secret_id");
     let file = match id {
-        Some(_) => {
-            section.need("secret_file", "specify the file that contains the secret for secret_id")
-        }
+        Some(_) => section.need(
+            "secret_file",
+            "secret_id is set, so the file containing the secret must also be specified",
+        ),
         None => section.take("secret_file"),
     }?;
     let path = PathBuf::from(file.text()?);
     if path.is_relative() {
-        file.fail("must begin with `/`; for example, \"/etc/leasehold/relay.secret\"");
+        file.fail("must be an absolute path, such as \"/etc/leasehold/relay.secret\"");
     }
     // The bounds are those of 32 bits.
     let id = id.and_then(|item| item.integer(0..=u32::MAX.into())).map(|id| id as u32);
@@ -443,13 +458,13 @@ fn read_log(mut section: Section<'_>) -> LogSettings {
         item.parse(|text| match text {
             "text" => Ok(false),
             "json" => Ok(true),
-            _ => Err(format!("`{text}` is not a log format; use \"text\" or \"json\"")),
+            _ => Err(format!("`{text}` is not a valid log format; use \"text\" or \"json\"")),
         })
     });
     let level = section.take("level").and_then(|item| {
         item.parse(|text| match text {
             "error" | "warn" | "info" | "debug" => Ok(text.to_owned()),
-            _ => Err(format!("`{text}` is not a log level; use error, warn, info or debug")),
+            _ => Err(format!("`{text}` is not a valid log level; use error, warn, info or debug")),
         })
     });
     section.finish();

@@ -86,13 +86,16 @@ fn problems_have_their_line_and_say_what_to_write() {
     };
     check(
         "",
-        "relay.toml:1: relay: missing section; add [relay] with servers = [\"192.0.2.1\"]\n\
-         relay.toml:1: interface: missing; add an [[interface]] with name = \"eth1\" for each link with clients",
+        "relay.toml:1: relay: missing section; add a [relay] section with a line such as \
+         servers = [\"192.0.2.1\"]\n\
+         relay.toml:1: interface: missing; add an [[interface]] section for each client-facing \
+         interface, with a line such as name = \"eth1\"",
     );
     let text = SMALL.replace("192.0.2.1\"", "dhcp-a\"") + "gard = \"off\"\n";
     check(
         &text,
-        "relay.toml:3: relay.servers[0]: `dhcp-a` is not an IPv4 address; for example, \"192.0.2.1\" or \"192.0.2.1:1067\"\n\
+        "relay.toml:3: relay.servers[0]: `dhcp-a` is not an IPv4 address; use a value such as \
+         \"192.0.2.1\" or \"192.0.2.1:1067\"\n\
          relay.toml:7: interface[0].gard: unknown key; did you mean `guard`? valid keys: circuit_id, \
          gateway, guard, guard6, link_address, name, networks, prefixes_max, prefixes_per_client, \
          remote_id, slaac, trust_option_82, vpn",
@@ -100,7 +103,7 @@ fn problems_have_their_line_and_say_what_to_write() {
     check(
         &(SMALL.to_owned() + "[[interface]]\nname = \"sub1\"\ncircuit_id = \"sub0\"\n"),
         "relay.toml:5: interface: sub0 and sub1 have the same circuit-id; add {interface} or \
-         {vlan} to it",
+         {vlan} to circuit_id",
     );
     check(
         &(SMALL.to_owned() + "networks = [\"10.9.0.1/24\"]\ncircuit_id = \"{vlan}\"\n"),
@@ -130,7 +133,7 @@ fn each_family_is_guarded_only_if_it_has_servers() {
     assert_eq!((interface.guard, interface.ipv6.guard), (GuardMode::Off, GuardMode::Learn));
     for (text, expected) in [
         (format!("{only6}guard = \"filter\""), "7: interface[0].guard: requires an IPv4 address"),
-        (format!("{SMALL}guard6 = \"filter\""), "7: interface[0].guard6: needs an IPv6 address"),
+        (format!("{SMALL}guard6 = \"filter\""), "7: interface[0].guard6: requires an IPv6"),
         (format!("{only6}networks = [\"2001:db8::1/48\"]"), "use \"2001:db8::/48\""),
         (only6.replace("2001:db8::1", "fe80::1"), "`fe80::1` is not a global IPv6 address"),
     ] {

@@ -36,7 +36,7 @@ const LINE_LEN_MAX: u64 = 1024;
 
 pub(crate) const TOO_MANY_QUERIES: &str = "too many queries are pending; try again in a minute\n";
 pub(crate) const NO_ANSWER: &str =
-    "no answer; does the server permit leasequeries from this address?";
+    "no answer; check that the server permits leasequeries from this relay agent";
 
 /// The address families of a list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -174,7 +174,7 @@ async fn obey(device: &Rc<RefCell<Device>>, command: &Command) -> String {
         Command::List { .. } | Command::Ask(_) | Command::Clear(_) => Family::Ipv6,
     };
     if family == Family::Ipv4 && !has_ipv4 || family == Family::Ipv6 && ipv6.is_none() {
-        return "relay.servers in relay.toml has no server of this address family\n".to_owned();
+        return "no server is configured for this address family in relay.servers\n".to_owned();
     }
     let text = match *command {
         _ if family == Family::Ipv6 || !has_ipv4 => String::new(),
@@ -221,8 +221,8 @@ async fn status(device: &Rc<RefCell<Device>>) -> String {
     let guard = guard_state("guard", modes, device.kernel_fault(), concentrator.recovery(), note);
     line(format!("guard        {guard}"));
     line(format!(
-        "refused      {} packets from the address of another client, {} without a lease, {} from \
-         other networks, {} forged DHCP messages, {} frames of other VLANs or protocols",
+        "refused      {} packets from another client's address, {} without a lease, {} from other \
+         networks, {} forged DHCP messages, {} frames from other VLANs or protocols",
         counters.spoofed,
         counters.unknown,
         counters.foreign,
@@ -235,10 +235,11 @@ async fn status(device: &Rc<RefCell<Device>>) -> String {
         let link = concentrator.link(index);
         let state = match (device.sockets.get(index), link.gateway) {
             (Some(_), Some(gateway)) if link.is_standby => {
-                format!("standby: another machine has {gateway}")
+                format!("standby: gateway address {gateway} is active on another machine")
             }
             (Some(_), Some(gateway)) => format!("up, giaddr {gateway}"),
-            _ => "DOWN or without an IPv4 address: its clients are not served".to_owned(),
+            _ => "DOWN or without an IPv4 address: clients on this interface are not being served"
+                .to_owned(),
         };
         let guard = guard_note(interface.guard);
         line(format!("interface    {}: {state}{guard}", interface.name));
@@ -269,7 +270,10 @@ pub(crate) fn server_state<A>(health: &ServerHealth<A>, requestor: impl Display)
     match (health.is_silent, health.answered_at.is_some()) {
         (true, _) => "NOT RESPONDING".to_owned(),
         _ if health.ignores_queries() => {
-            format!("answers DHCP, but NO LEASEQUERY: permit queries from {requestor}")
+            format!(
+                "answers DHCP, but NOT LEASEQUERIES: configure the server to permit queries from \
+                 {requestor}"
+            )
         }
         (false, true) => "answers".to_owned(),
         (false, false) => "has not answered yet".to_owned(),
@@ -286,14 +290,18 @@ pub(crate) fn guard_state(
 ) -> String {
     let (all, filtered) = (modes.len(), modes.filter(|mode| *mode == GuardMode::Filter).count());
     let cause: &str = match kernel_fault {
-        _ if filtered == 0 => &format!("no interface has {key} = \"filter\""),
+        _ if filtered == 0 => &format!("no interface is configured with {key} = \"filter\""),
         Some(reason) => reason,
-        None if recovery.is_closing() => "recovering the table from the servers",
+        None if recovery.is_closing() => {
+            "the lease table is still being recovered from the servers"
+        }
         None if recovery.is_open() => "no server is responding",
         None if filtered < all => {
-            return format!("only subscribers pass on {filtered} of {all} interfaces{note}");
+            return format!(
+                "only subscriber traffic is permitted on {filtered} of {all} interfaces{note}"
+            );
         }
-        None => return format!("only subscribers pass{note}"),
+        None => return format!("only subscriber traffic is permitted{note}"),
     };
     format!("OPEN, all packets pass: {cause}")
 }

@@ -20,7 +20,7 @@ const RESERVE: usize = 128;
 /// The resulting limit is too low for the configured interfaces.
 pub(crate) fn reserve(settings: &ConcentratorSettings) -> Result<()> {
     let (soft, hard) =
-        getrlimit(Resource::RLIMIT_NOFILE).context("cannot read the limit on open files")?;
+        getrlimit(Resource::RLIMIT_NOFILE).context("cannot read the open file limit")?;
     let limit = if setrlimit(Resource::RLIMIT_NOFILE, hard, hard).is_ok() { hard } else { soft };
     let interfaces = settings.interfaces.len();
     let per_interface = PER_INTERFACE4 * usize::from(settings.has_ipv4())
@@ -29,7 +29,7 @@ pub(crate) fn reserve(settings: &ConcentratorSettings) -> Result<()> {
     ensure!(
         limit >= needed as u64,
         "cannot start: {interfaces} interfaces need {needed} open files, but the limit is {limit}. \
-         Raise LimitNOFILE= in the systemd unit, or `ulimit -n`"
+         Raise the limit with LimitNOFILE= in the systemd unit, or with `ulimit -n`"
     );
     Ok(())
 }

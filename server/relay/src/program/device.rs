@@ -146,8 +146,8 @@ impl Device {
                 tracing::warn!(
                     event = "server_silent",
                     server = %health.server,
-                    "{} has not responded for 10 s; existing subscribers stay online, but only \
-                     the other servers can answer DHCP requests",
+                    "{} has not responded for 10 s; existing subscribers stay online, but DHCP \
+                     service now depends on the remaining servers",
                     health.server.ip()
                 );
             }
@@ -155,9 +155,9 @@ impl Device {
                 tracing::warn!(
                     event = "leasequeries_ignored",
                     server = %health.server,
-                    "{} answers DHCP, but not leasequeries; permit queries from {} on that \
-                     server. Otherwise, if the subscriber table is lost, subscribers are blocked \
-                     until their next DHCP exchange",
+                    "{} answers DHCP, but not leasequeries; permit queries from {} on that server. \
+                     Otherwise, if the subscriber table is lost, subscribers will be blocked until \
+                     their next DHCP exchange",
                     health.server.ip(),
                     self.giaddr
                 );
@@ -399,8 +399,8 @@ impl Device {
                 address = %address.ip,
                 passes = %mac_text(passes),
                 refused = %mac_text(refused),
-                "two servers report different clients for {}; the one with the most recent \
-                 transaction is permitted",
+                "two servers report different clients for {}; only the client with the most recent \
+                 transaction may use the address",
                 address.ip
             ),
             OperatorReport::LeaseMoved { address, hardware, from, to } => tracing::info!(
@@ -425,7 +425,7 @@ impl Device {
             OperatorReport::Recovered { subscribers_len } => tracing::info!(
                 event = "table_recovered",
                 subscribers = subscribers_len,
-                "recovered all leases of this relay agent from a server"
+                "recovered all of this relay agent's leases from a server"
             ),
         }
     }

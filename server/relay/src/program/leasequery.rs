@@ -151,7 +151,8 @@ async fn follow_changes<F: Protocol, D: Requestor<F>>(
         event = "changes_not_followed",
         %server,
         error,
-        "this server does not support active leasequery; leases are queried before they expire"
+        "this server does not support active leasequery; the relay agent will query each lease \
+         before it expires instead"
     );
 }
 
@@ -206,7 +207,7 @@ async fn fetch_all<F: Protocol, D: Requestor<F>>(
                         event = "bulk_leasequery_failed",
                         %server,
                         error,
-                        "this server does not answer bulk leasequery; addresses are queried \
+                        "this server did not answer the bulk leasequery; addresses will be queried \
                          individually"
                     );
                     if states.failed.get() == states.servers_len {

@@ -61,7 +61,7 @@ pub(crate) fn update(device: &Rc<RefCell<Device>>) -> io::Result<()> {
                 tracing::warn!(
                     event = "interface_down",
                     interface = name,
-                    "clients on this interface are not served"
+                    "clients on this interface are not being served"
                 );
             }
             SocketChange::None => {}
@@ -143,14 +143,14 @@ pub(crate) fn open_or_close<A: Copy + Eq>(
                 Some(Errno::EPERM | Errno::EACCES) => {
                     "run this program as root or with CAP_NET_RAW"
                 }
-                Some(Errno::EMFILE) => "raise the limit on open files (LimitNOFILE=)",
+                Some(Errno::EMFILE) => "raise the open file limit (LimitNOFILE=)",
                 _ => "retrying within 5 s",
             };
             tracing::error!(
                 event = "interface_refused",
                 interface = name,
                 %error,
-                "clients on this interface are not served: {advice}"
+                "clients on this interface are not being served: {advice}"
             );
             SocketChange::None
         }

@@ -32,7 +32,10 @@ const REQUEST_LEN_MAX: usize = 8192;
 /// There is one already.
 pub(crate) fn install() -> Result<PrometheusHandle, BuildError> {
     let handle = PrometheusBuilder::new().install_recorder()?;
-    describe_gauge!("leasehold_relay_subscribers", "Subscribers in the table, by state.");
+    describe_gauge!(
+        "leasehold_relay_subscribers",
+        "Subscribers known to the relay agent, by state."
+    );
     describe_counter!("leasehold_relay_messages_total", "DHCP messages that were relayed.");
     describe_counter!("leasehold_relay_dropped_total", "DHCP messages that were dropped.");
     describe_counter!("leasehold_relay_asked_total", "Addresses looked up by leasequery.");
@@ -50,12 +53,12 @@ pub(crate) fn install() -> Result<PrometheusHandle, BuildError> {
     );
     describe_gauge!(
         "leasehold_relay_open",
-        "1 while the source guard passes all packets, because no server responds or the kernel \
-         rejects the table."
+        "1 while the source guard is permitting all packets, because no server has responded or \
+         the kernel rejected the subscriber table."
     );
     describe_gauge!(
         "leasehold_relay_recovered",
-        "1 once the complete lease table has been received since startup."
+        "1 if the relay agent has received the complete lease table from a server since startup."
     );
     v6::metrics::describe();
     Ok(handle)

@@ -174,7 +174,8 @@ async fn run_locally(settings: Arc<ConcentratorSettings>) -> Result<()> {
     write_tables(&state_dir, tables);
     tracing::info!(
         event = "concentrator_ended",
-        "the kernel continues to filter; subscribers stay online"
+        "the relay agent is stopping; the kernel continues to filter packets, and existing \
+         subscribers stay online"
     );
     Ok(())
 }
@@ -350,7 +351,8 @@ pub(crate) fn watch_kernel<A: Copy + Ord>(
         Err(error) => tracing::error!(
             event = "refused_packets_unknown",
             %error,
-            "a subscriber without a known lease is blocked until its next DHCP exchange"
+            "subscribers whose leases are unknown to the relay agent will be blocked until their \
+             next DHCP exchange"
         ),
     }
     let sender = notify.clone();

@@ -13,15 +13,16 @@ use std::time::{SystemTime, UNIX_EPOCH};
 pub fn authenticator(file: &SecretFile) -> Result<Authenticator> {
     let place = format!("leasequery.secret_file: {}", file.path.display());
     let text = std::fs::read_to_string(&file.path).with_context(|| {
-        format!("{place}: cannot read the file; check that the service's user has permission")
+        format!("{place}: cannot read the file; check that the service account has read permission")
     })?;
     let secret = parse(&text, file.id).with_context(|| {
-        format!("{place}: specify the secret as text, or as pairs of hex digits after 0x")
+        format!("{place}: specify the secret as text, or as 0x followed by pairs of hex digits")
     })?;
     // The counter is higher than in every earlier run, unless the clock was set back.
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    Authenticator::new(secret, since.as_nanos() as u64)
-        .with_context(|| format!("{place}: a token must not exceed {TOKEN_LEN_MAX} octets"))
+    Authenticator::new(secret, since.as_nanos() as u64).with_context(|| {
+        format!("{place}: an authentication token must not exceed {TOKEN_LEN_MAX} octets")
+    })
 }
 
 fn parse(text: &str, id: Option<u32>) -> Option<Secret> {

@@ -60,14 +60,14 @@ pub(super) async fn bind(
         address,
         advice: match source.kind() {
             io::ErrorKind::PermissionDenied => {
-                "run as root, query over TCP, or choose a --source-port if the server can reply \
-                 to other ports"
+                "run as root, query over TCP, or set --source-port if the server can reply to a \
+                 port other than 67"
             }
             io::ErrorKind::AddrInUse => {
-                "a DHCP server or relay agent is using the port; query over TCP, or choose a \
-                 --source-port if the server can reply to other ports"
+                "a DHCP server or relay agent is using the port; query over TCP, or set \
+                 --source-port if the server can reply to a port other than 67"
             }
-            _ => "set --giaddr to an address of this host",
+            _ => "set --giaddr to one of this host's addresses",
         },
         source,
     })

@@ -126,10 +126,10 @@ pub enum ReplyFault {
     #[error("is malformed: {0}")]
     Malformed(DecodeError),
     /// Its type does not answer the query.
-    #[error("has the unexpected type {}", .0.0)]
+    #[error("has an unexpected message type ({})", .0.0)]
     Unexpected(MessageType),
     /// It has no Server Identifier, or not the requestor's DUID.
-    #[error("lacks the server's or this requestor's DUID")]
+    #[error("is missing the server's DUID or the requestor's DUID")]
     Identifiers,
 }
 

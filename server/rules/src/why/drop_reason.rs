@@ -97,106 +97,110 @@ table! {
     // No server must answer, or another one answers.
     /// Another server answers this client.
     NotMyBucket => "not_my_bucket",
-        "Another server is responsible for this client; see that server's row. If it does not \
-         reply, this server takes over once the client has been retrying for `cluster.takeover`.";
+        "Another server is responsible for this client. If that server does not reply, this server \
+         takes over once the client has been retrying for the time set in `cluster.takeover`.";
     /// The client has chosen another server.
     OtherServer => "other_server",
-        "The client chose, or is renewing with, another DHCP server. If that server is not yours, \
-         find the host with that address: it is a rogue DHCP server on this link.";
+        "The client selected another DHCP server, or is renewing its lease with one. If you do not \
+         operate that server, track it down by its IP address: it is a rogue DHCP server on this \
+         link.";
     "recorded",
-        "The client's release or decline was recorded. This message type gets no reply.";
+        "The client's release or decline was recorded. These message types do not require a reply.";
     /// The address for this client is being probed. An offer follows.
     BeingProbed => "being_probed",
-        "The address for this client is being pinged (`clients.ping_check`). The offer follows if \
-         no host responds. No action is needed.";
+        "The server is pinging the address before offering it to this client \
+         (`clients.ping_check`). The offer will be sent if no host responds. No action is needed.";
 
     // No address for this client.
     "ipv6_only",
-        "The client does not need IPv4, and the option `ipv6-only-preferred` is set for it. If it \
-         needs an IPv4 address, remove the option from its subnet, class or reservation.";
+        "The client supports IPv6-only operation, and the `ipv6-only-preferred` option is \
+         configured for it. If the client needs an IPv4 address, remove the option from its \
+         subnet, class or reservation.";
     /// No subnet is configured for the link of the client.
     NoSubnet => "no_subnet",
-        "No subnet is configured for this client's link. Compare the relay agent's address with \
-         `prefix` and `relays` of the subnets in network.toml, and its VPN with `vpn`.";
+        "No subnet is configured for this client's link. In network.toml, check that the relay \
+         agent's address matches a subnet's `prefix` or `relays` setting, and that the client's \
+         VPN matches that subnet's `vpn` setting.";
     /// All addresses of the client's pools are taken.
     NoAddress => "no_address",
-        "The client's pools are exhausted. Add a pool, or free the address of a device that is \
-         gone with `leasehold lease release ADDRESS --now`. `leasehold wait list` shows addresses \
-         that are held.";
+        "All pools available to this client are exhausted. Add a pool, or run `leasehold lease \
+         release ADDRESS --now` to free an address that is no longer in use. `leasehold wait list` \
+         shows the addresses that are in hold-down.";
     /// The free addresses of the client's pools belong to another server.
     AddressesElsewhere => "addresses_elsewhere",
-        "The free addresses of the pools belong to another server. With a quorum, this server \
-         receives a share of them within seconds, and the client's next attempt succeeds. If \
-         this persists, check `leasehold cluster status`.";
+        "All remaining free addresses in the pools belong to another server. If the cluster has a \
+         quorum, this server will receive a share of them within seconds, and the client's next \
+         attempt will succeed. If the problem persists, check `leasehold cluster status`.";
     /// The free addresses of the client's pools wait until a lost server can no longer promise
     /// them.
     AddressesWait => "addresses_wait",
-        "The pools have free addresses, but a lost or removed server may have leased them. They \
-         become available at most `cluster.mclt` plus `cluster.margin` after that server was \
-         lost. Restore the server or, if it is powered off, run `leasehold cluster resume`.";
+        "The remaining addresses in the pools are in hold-down, because an unreachable or removed \
+         server may have leased them. The hold-down lasts for at most `cluster.mclt` plus \
+         `cluster.margin` after contact with that server was lost. Bring that server back online \
+         or, if it is powered off, run `leasehold cluster resume`.";
     "unseen_promises",
-        "After a restore or a partner-down, the address is held for the longest lease time, \
-         because a former member may have leased it. If the former members are powered off, run \
-         `leasehold cluster resume`.";
+        "The address is in hold-down after a restore or a partner-down, because a former member \
+         may have leased it. The hold-down lasts for the maximum lease time. If the former members \
+         are powered off, run `leasehold cluster resume`.";
     /// This member is being drained, so it offers no addresses to new clients.
     Draining => "draining",
-        "This server is drained and makes no offers to new clients. Another server answers the \
+        "This server is drained and makes no offers to new clients. Another server will answer the \
          client's next attempt. If no other server is available, end the drain with `leasehold \
          cluster undrain`.";
     /// The subnet serves only clients with a reservation, and this one has none.
     NotKnown => "not_known",
-        "Only clients with a reservation are served here (`clients.known_only`, or `bootp = \
-         \"reserved\"`), and this client has none. Add a reservation, and check that its \
-         identifiers exactly match those shown here.";
+        "Only clients with a reservation are served on this subnet (`clients.known_only`, or \
+         `bootp = \"reserved\"`), and this client has none. Add a reservation, and check that its \
+         identifiers exactly match the identifiers that the client sends.";
     /// The operator has blocked the client.
     Blocked => "blocked",
-        "An operator has blocked this client. `leasehold host show NAME` shows the note with the \
-         reason, if there is one, and `leasehold host set NAME --blocked false` unblocks it.";
+        "An operator has blocked this client. Run `leasehold host show NAME` to see whether a note \
+         explains why. To unblock the client, run `leasehold host set NAME --blocked false`.";
     /// The client is in a class whose messages are ignored.
     IgnoredClass => "ignored_class",
-        "The client is in a class with `ignore = true`. Correct the `match` of that class in \
-         network.toml if the client does not belong there.";
+        "The client matches a class that has `ignore = true`. If the client should not be in that \
+         class, correct the class's `match` expression in network.toml.";
     /// The addresses are for clients of other classes. Another member may have newer data.
     NotForClass => "not_for_class",
-        "The pools are restricted to other classes. Compare the pools' `classes` with the \
-         client's classes shown here. If the client lacks a class, compare that class's `match` \
-         expression with what the client sends.";
+        "The pools are restricted to classes that this client does not belong to. Compare each \
+         pool's `classes` setting with the client's classes. If an expected class is missing, \
+         compare that class's `match` expression with what the client sends.";
     "no_pool",
-        "The address is neither in a pool nor reserved for this client, or its subnet has no \
-         pool. Add a pool or a reservation.";
+        "The address is neither in a pool nor reserved for this client, or the client's subnet has \
+         no pool. Add a pool or a reservation.";
     /// A host answered at every address that was probed for this client.
     AddressesInUse => "addresses_in_use",
         "Every address tried for this client answered a ping, although none of them is leased. \
          Look for `address_in_use` events, and find the hosts that are using these addresses.";
     /// The message is from a BOOTP client, without option 53, and the subnet does not serve these.
     Bootp => "bootp",
-        "The client uses BOOTP, and its subnet does not serve BOOTP clients. Set `clients.bootp` \
-         in that subnet.";
+        "The client uses BOOTP, which is disabled on its subnet. To enable BOOTP, set \
+         `clients.bootp` for that subnet.";
     /// A BOOTP client needs an infinite lease, and this member has no quorum for it.
     NoPermanentPromise => "no_permanent_promise",
-        "BOOTP addresses are permanent, and a server without a quorum can grant only short \
-         leases. Start or reconnect another member.";
+        "The server has no quorum, so it can grant only short leases and cannot assign the \
+         permanent address that a BOOTP client needs. Start or reconnect another member.";
 
     // Limits.
     /// The clients with this remote-id have all addresses that they may have.
     RemoteIdLimit => "remote_id_limit",
-        "The clients with this remote-id have reached the limit \
-         `clients.addresses_per_remote_id`. Release one of their leases, or raise the limit.";
+        "The clients with this remote-id have reached the `clients.addresses_per_remote_id` limit. \
+         Release one of their leases, or raise the limit.";
     /// The clients of this circuit have all addresses that they may have.
     CircuitIdLimit => "circuit_id_limit",
-        "The clients on this subscriber line have reached the limit \
-         `clients.addresses_per_circuit_id`. The default limit is half of the addresses in the \
-         pools, but at least 16 and at most 128. Release one of their leases, or raise the \
-         limit. If the relay agent sends no circuit-id, set `clients.addresses_per_remote_id`.";
+        "The clients on this subscriber line have reached the `clients.addresses_per_circuit_id` \
+         limit. The default limit is half of the addresses in the pools, but at least 16 and at \
+         most 128. Release one of the line's leases, or raise the limit. If the relay agent sends \
+         no circuit-id, set `clients.addresses_per_remote_id` instead.";
     /// The hardware address has all addresses that it may have with different client identifiers.
     HardwareLimit => "hardware_limit",
-        "This MAC address has reached the limit `clients.addresses_per_mac` by using different \
-         client identifiers. The default limit is 64, or 4 while less than a fifth of the pool \
-         addresses are free. If these identifiers all belong to one client, set \
+        "This MAC address has reached the `clients.addresses_per_mac` limit by using different \
+         client identifiers. The default limit is 64, or 4 when fewer than 20% of the pool \
+         addresses are free. If the client identifiers all belong to one client, set \
          `clients.ignore_client_id`. Otherwise, raise the limit.";
     /// The clients of this class have all addresses that they may have.
     ClassLimit => "class_limit",
-        "The client's class has reached its `addresses` limit. Release one of its leases, or \
+        "The client's class has reached its `addresses` limit. Release a lease in that class, or \
          raise the limit.";
     /// The client or its circuit has declined the permitted number of addresses.
     DeclineLimit => "decline_limit",
@@ -206,183 +210,190 @@ table! {
          check whether the client is faulty.";
     /// One client sent too many messages.
     ClientRate => "client_rate",
-        "The client exceeds the per-client rate limit (`rates.client` of its subnet or server). \
-         It is faulty, or another host is impersonating it. It is answered again when it slows \
-         down.";
+        "The client is exceeding the per-client rate limit (`rates.client`, set for the subnet or \
+         the server). Either the client is faulty, or another host is impersonating it. The server \
+         will answer again when the rate drops.";
     /// One circuit of a relay agent sent too many messages.
     CircuitRate => "circuit_rate",
-        "The clients on this subscriber line exceed the per-line rate limit (`rates.circuit` of \
-         their subnet or server). Find the faulty client, or raise the limit if many clients \
-         share the line.";
+        "The clients on this subscriber line are exceeding the per-line rate limit \
+         (`rates.circuit`, set for the subnet or the server). Find the faulty client, or raise the \
+         limit if many clients share the line.";
     /// One relay agent sent too many messages.
     RelayRate => "relay_rate",
-        "This relay agent exceeds its rate limit (`rates.relay` of the subnet or server). Look \
-         for a loop in the network behind it, or raise the limit.";
+        "This relay agent is exceeding its rate limit (`rates.relay`, set for the subnet or the \
+         server). Look for a loop in the network behind the relay agent, or raise the limit.";
     /// One circuit of a relay agent sent too many DHCPDECLINEs.
     DeclineRate => "decline_rate",
-        "The clients on this subscriber line are declining addresses too fast. Find the hosts \
-         that are using addresses without a lease, or the faulty client.";
+        "The clients on this subscriber line are declining addresses too frequently. Find the \
+         hosts that are using addresses without a lease, or check for a faulty client.";
     /// Too many promises wait for their commit.
     Overloaded => "overloaded",
-        "Too many leases are waiting to be committed. Clients retransmit, and are answered when \
-         the load drops. If this persists, check `leasehold_commit_seconds` and the disks.";
+        "Too many leases are waiting to be committed. Clients will retransmit, and will be \
+         answered when the load drops. If this persists, check the `leasehold_commit_seconds` \
+         metric and the members' disk latency.";
     /// A DHCPDISCOVER was dropped, so that begun exchanges can be finished.
     Backlog => "backlog",
-        "The server is overloaded, and gives priority to exchanges in progress. New clients \
-         retransmit, and are answered when the load drops.";
+        "The server is overloaded and is prioritizing exchanges that are already in progress. New \
+         clients will retransmit, and will be answered when the load drops.";
     /// The message has waited for so long that its client has repeated it.
     TooOld => "too_old",
-        "The message was queued for more than 3 s, so its client has already retransmitted it. If \
-         this happens often, the machine needs more CPU.";
+        "The message was dropped after more than 3 s in the queue, by which time the client will \
+         have retransmitted it. If this happens often, the server needs more CPU capacity.";
     /// The kernel dropped the message, because the buffer of the socket was full.
     SocketFull => "socket_full",
-        "The kernel dropped the message because the socket buffer was full. Clients retransmit. \
-         For a larger buffer, set `net.core.rmem_max` to 8388608 and restart the member.";
+        "The kernel dropped the message because the socket buffer was full. The client will \
+         retransmit. To enlarge the buffer, set `net.core.rmem_max` to 8388608 and restart the \
+         member.";
 
     // Addresses that a client requests to keep, or gives up.
     /// The client has no lease, or not of this address.
     UnknownClient => "unknown_client",
-        "The client is renewing or releasing an address for which it has no lease in this \
-         cluster. Another server may answer it. If there is no other server, set \
+        "The client is renewing or releasing an address for which it has no lease in this cluster. \
+         A DHCP server outside the cluster may hold the lease. If there is no such server, set \
          `clients.authoritative = \"clients\"`, so that the client requests a new address \
          immediately.";
     /// The address does not belong on the link, and another server may know more.
     NotAuthoritative => "not_authoritative",
         "The client is requesting an address from another network, and `clients.authoritative = \
-         \"no\"` prevents a DHCPNAK. Set it to `\"link\"` if no other server serves this link.";
+         \"no\"` prevents a DHCPNAK. If there is no other DHCP server on this link, change the \
+         setting to `\"link\"`.";
     /// The message lacks the address that its type needs.
     NoRequestedAddress => "no_requested_address",
-        "The message lacks the address that its type requires. The client is faulty, and should \
-         restart with a DHCPDISCOVER.";
+        "The message is missing an address that is required for this message type. The client is \
+         faulty, and should start over with a DHCPDISCOVER.";
     /// A DHCPRELEASE or DHCPDECLINE did not come from the client that has the address, or not from
     /// its place.
     NotFromClient => "not_from_client",
-        "A release or decline of this client's address came from another subscriber line or \
-         source address, and was ignored. If the client has moved, it gets a new address at its \
-         next request.";
+        "A release or decline for this client's address was ignored, because it did not come from \
+         the subscriber line or source address that the lease belongs to. If the client has moved, \
+         it will get a new address on its next request.";
     "held_by_another",
-        "The address is leased to another client; `leasehold lease show ADDRESS` shows which. If \
-         this client was sent a DHCPNAK, it will request a new address. If the address is \
-         reserved for this client and the other client is gone, run `leasehold lease release \
+        "The address is leased to another client; `leasehold lease show ADDRESS` identifies that \
+         client. If this client was sent a DHCPNAK, it will request a new address. If the address \
+         is reserved for this client and the other client is gone, run `leasehold lease release \
          ADDRESS --now`.";
     "not_yet_free",
-        "The address was leased to another client, which may still be using it, or not all \
-         servers have confirmed the end of that lease. `leasehold lease show ADDRESS` shows how \
-         long it is held and how to free it.";
+        "The address was recently leased to another client. Either that client may still be using \
+         it, or some servers have not yet confirmed that the lease has ended. `leasehold lease \
+         show ADDRESS` shows how long the address will be held and how to free it.";
     "reserved_for_another",
         "The address is reserved for another client. If it is meant for this client, correct the \
          reservation's identifier.";
     "declined",
         "The address is quarantined because a client found another host using it. Find that host. \
-         The quarantine ends after `lease.quarantine`, or with `leasehold lease release ADDRESS`.";
+         The quarantine ends after the time set in `lease.quarantine`, or when you run `leasehold \
+         lease release ADDRESS`.";
     "not_owner",
-        "The address belongs to another server now. The client is offered a different address \
+        "The address now belongs to another server. The client will be offered a different address \
          when it retries. No action is needed.";
     "disowned",
-        "The address is being transferred between servers. The client is offered a different \
+        "The address is being transferred between servers. The client will be offered a different \
          address when it retries. No action is needed.";
     "no_such_binding",
-        "The client released an address that it no longer has. No action is needed.";
+        "The client released an address that it no longer holds. No action is needed.";
     "promised_since",
-        "The client acquired the address again after releasing it, and keeps it. No action is \
-         needed.";
+        "The release was ignored, because the client has since acquired the address again. No \
+         action is needed.";
 
     // DHCPNAK.
     "the client is blocked",
-        "An operator has blocked this client, so its lease is not renewed. `leasehold host show \
-         NAME` shows the note with the reason, if there is one.";
+        "An operator has blocked this client, so its lease will not be renewed. Run `leasehold \
+         host show NAME` to see whether a note explains why.";
     "an address of its own waits for the client",
         "A different address is reserved for this client. The client was sent a DHCPNAK and will \
-         request the reserved one. No action is needed.";
+         request the reserved address. No action is needed.";
     "the address is not on this network",
         "The client requested an address from another network, most likely because it has moved. \
          The client was sent a DHCPNAK and will request a new address. No action is needed.";
     "the client has another address",
-        "The client requested an address other than the one assigned to it. The client was sent \
-         a DHCPNAK and will restart with a DHCPDISCOVER. No action is needed.";
+        "The client requested an address other than the one assigned to it. The client was sent a \
+         DHCPNAK and will start over with a DHCPDISCOVER. No action is needed.";
     "the client has no address here",
-        "The client tried to renew an address without a lease, and `clients.authoritative = \
-         \"clients\"` means that no other server can have its lease. The client was sent a \
-         DHCPNAK and will request a new address. No action is needed.";
+        "The client tried to renew an address for which it has no lease. With \
+         `clients.authoritative = \"clients\"`, this cluster assumes that no other DHCP server \
+         could have granted one. The client was sent a DHCPNAK and will request a new address. No \
+         action is needed.";
     "the address is not for clients of this class",
-        "The address is in a pool for other classes. The client was sent a DHCPNAK and will \
-         request a new address. If it should keep this address, compare `classes` of the pool \
-         with the classes shown here.";
+        "The address is in a pool that is restricted to other client classes. The client was sent \
+         a DHCPNAK and will request a new address. If the client should keep this address, compare \
+         the pool's `classes` setting with the client's classes.";
     "the address belongs to a router or a server",
-        "The client requested an address that is in a pool, but belongs to a router, a relay \
-         agent or a member. The client was sent a DHCPNAK and will request a new address. No \
+        "The client requested an address that is in a pool, but belongs to a router, a relay agent \
+         or a cluster member. The client was sent a DHCPNAK and will request a new address. No \
          action is needed.";
     "another client has the address",
         "The client tried to renew an address that was assigned to another client after `cluster \
          resume`. The client was sent a DHCPNAK and will request a new address. No action is \
          needed.";
     "the server of the offer does not answer",
-        "The client accepted an offer from a server that has since stopped serving. The client \
-         was sent a DHCPNAK on behalf of that server and will restart with a DHCPDISCOVER. No \
+        "The client accepted an offer from a server that has since stopped serving. The client was \
+         sent a DHCPNAK on behalf of that server and will start over with a DHCPDISCOVER. No \
          action is needed.";
     "the offer has run out",
-        "The offer expired, and the address was offered to another client. This client was sent \
-         a DHCPNAK and will restart with a DHCPDISCOVER. If this happens often, look for delays \
+        "The offer expired, and the address was offered to another client. This client was sent a \
+         DHCPNAK and will start over with a DHCPDISCOVER. If this happens often, look for delays \
          between client and server.";
 
     // The state of the member.
     "silent_starting",
-        "The server has just started and has not reached the other members yet. The other \
-         servers answer its clients. If this persists, `leasehold status` shows the next step.";
+        "The server has just started and has not connected to the other members yet. The other \
+         servers answer its clients in the meantime. If this persists, run `leasehold status` for \
+         advice.";
     "silent_no_quorum",
-        "The server has been without a quorum for too long to grant more leases. Start or \
-         reconnect another member. If the others are permanently lost, run `leasehold cluster \
-         partner-down`.";
+        "The server has been without a quorum for so long that it may no longer grant leases. \
+         Start or reconnect another member. If the other members are permanently lost, run \
+         `leasehold cluster partner-down`.";
     "silent_returning",
-        "The server has reconnected and is replicating its leases. It resumes service within \
-         seconds.";
+        "The server has reconnected to the cluster and is replicating the leases that it granted \
+         while isolated. It will resume service within seconds.";
     "silent_not_voter",
-        "The server is new and is still copying the database. The other servers answer its \
-         clients.";
+        "The server has just joined the cluster and is still copying the lease database. The other \
+         servers answer its clients in the meantime.";
     "silent_disk_slow",
-        "The server's disk writes are stalled. The other servers answer its clients. Check the \
-         disk.";
+        "The server's disk writes are stalled. The other servers answer its clients in the \
+         meantime. Check the disk.";
     "silent_disk_failed",
-        "The server's disk writes are failing. The other servers answer its clients. If the disk \
-         is full, free some space, and the server resumes service. Otherwise, repair the disk \
-         and restart the server.";
+        "The server's disk writes are failing. The other servers answer its clients in the \
+         meantime. If the disk is full, free some space, and the server will resume service. \
+         Otherwise, repair the disk and restart the server.";
     "silent_replaced",
-        "The cluster is running without this member, after a removal, a partner-down or a \
-         restore. Add it again with `leasehold cluster rejoin`.";
+        "This member is no longer part of the cluster, because of a removal, a partner-down or a \
+         restore. To add it back, run `leasehold cluster rejoin`.";
     "silent_state_differs",
-        "This member's database differs from those of all other members. Recover it with \
-         `leasehold cluster rejoin`.";
+        "This member's database is inconsistent with the rest of the cluster. To recover the \
+         member, run `leasehold cluster rejoin`.";
     "not_while_isolated",
-        "The server has no quorum, so it cannot tell whether the address has been reassigned. \
-         The client is assigned a different address, or can obtain this address once the quorum \
+        "The server has no quorum, so it cannot tell whether the address has been reassigned. The \
+         client will be assigned a different address, or can obtain this address once the quorum \
          is restored.";
     "no_authority",
         "The server has no quorum and cannot grant more leases. Start or reconnect another member.";
     /// The command could not be proposed, or its outcome is unknown.
     NotProposed => "not_proposed",
-        "The lease was not committed in time, or the result is unknown. The client retransmits. \
-         If this persists, check `leasehold cluster status`.";
+        "The lease was not committed in time, or the outcome of the commit is unknown. The client \
+         will retransmit. If this persists, check `leasehold cluster status`.";
     "stale_session",
-        "The server lost the quorum or restarted while processing the message. The client \
-         retransmits. No action is needed.";
+        "The server lost the quorum or restarted while processing the message. The client will \
+         retransmit. No action is needed.";
     "not_server",
-        "This member was removed from the cluster. Stop it, or join it again.";
+        "This member was removed from the cluster. Stop the member, or add it back to the cluster.";
 
     // The network between server and client.
     /// The message has a giaddr, but its sender is no permitted relay agent.
     RelayNotPermitted => "relay_not_permitted",
-        "The message claims to be relayed, but its source is not a permitted relay agent: it is \
-         not in `clients.permitted_relays`, or it is a pool address that is not listed in \
-         `routers` or `relays`. Add the relay agent there, or find the host that is forging \
-         messages.";
+        "The message appears to be relayed, but did not come from a permitted relay agent. Its \
+         source address is either missing from `clients.permitted_relays`, or is a pool address \
+         that is not listed in `routers` or `relays`. If the relay agent is legitimate, add it to \
+         the appropriate list. Otherwise, find the host that is forging messages.";
     /// This member has no interface on the link to which the reply must go.
     NoPath => "no_path",
-        "The reply must be sent on a link where this server has no interface. Add the interface \
-         to `dhcp.interfaces`, or use a relay agent.";
+        "The reply has to be sent directly on the client's link, but this server is not configured \
+         with an interface on that link. Add the interface to `dhcp.interfaces`, or use a relay \
+         agent.";
     /// The system refused to send the reply.
     SendFailed => "send_failed",
-        "The reply could not be sent. Check the server's routes and firewall. If the error is \
-         \"host unreachable\", many replies are queued waiting for ARP to resolve a host or \
+        "The reply could not be sent. Check the server's routes and firewall. The error \"host \
+         unreachable\" means that too many replies are queued waiting for ARP to resolve a host or \
          gateway.";
 
     // Messages that cannot be answered.
@@ -395,38 +406,41 @@ table! {
         "DHCP servers do not answer this message type. The sender is faulty or not a DHCP client.";
     /// It is a reply, not a request.
     NotRequest => "not_request",
-        "The message is a server's reply. A relay agent or another server is misconfigured to \
-         send replies here.";
+        "The message is a DHCP reply, not a request. A misconfigured relay agent or server is \
+         sending replies to this server.";
     /// The message is shorter than a BOOTP message.
     TooShort => "too_short",
-        "The message has fewer than 300 octets, and `clients.short_messages = false` rejects it. \
-         Remove that setting: many clients send short messages.";
+        "The message was rejected because it is shorter than 300 octets and \
+         `clients.short_messages` is `false`. Remove that setting, because many clients send short \
+         messages.";
     /// The frame of a direct client has wrong lengths or checksums.
     DamagedFrame => "damaged_frame",
         "A frame from the client's link had an invalid length or checksum. If this happens often, \
          check the cables, the switch and the network card.";
     "truncated",
-        "The message is truncated within its header. A device on the path is truncating it, or it \
-         is not DHCP.";
+        "The message is too short to contain a DHCP header. Either it was truncated in transit, or \
+         it is not a DHCP message.";
     "too_long",
-        "The message is longer than any DHCP message. The sender is not a DHCP client.";
+        "The message exceeds the maximum size of a DHCP message. The sender is not a DHCP client.";
     "invalid_op",
         "The message is neither a request nor a reply. The sender is not a DHCP client.";
     "hardware_length",
-        "The hardware address is longer than its field. The client is faulty.";
+        "The hardware address length (`hlen`) exceeds the size of the `chaddr` field. The client \
+         is faulty.";
     "unknown_cookie",
         "The message has no DHCP options. The sender is not a DHCP client.";
     "option_truncated",
-        "An essential option extends past the end of the message. The client is faulty, or a \
-         device on the path is truncating its messages.";
+        "An option that the server needs extends past the end of the message. The client is \
+         faulty, or a device on the path is truncating its messages.";
     "option_length",
-        "An essential option has an invalid length. The client or its relay agent is faulty: \
-         inspect the message with tcpdump.";
+        "An option that the server needs has an invalid length. The client or its relay agent is \
+         faulty: inspect the message with tcpdump.";
     "option_value",
-        "An essential option has an invalid value. The client or its relay agent is faulty: \
-         inspect the message with tcpdump.";
+        "An option that the server needs has an invalid value. The client or its relay agent is \
+         faulty: inspect the message with tcpdump.";
     "option_overload",
-        "Option 52 appears in the `file` or `sname` field. The client is faulty.";
+        "Option 52 (Option Overload) appears in the `file` or `sname` field, where it is not \
+         allowed. The client is faulty.";
     "sub_option_truncated",
         "A sub-option of option 82 in a leasequery extends past the end of the option. The \
          requestor is faulty.";
@@ -438,40 +452,43 @@ table! {
     // Leasequeries.
     /// The requestor has no permission for this leasequery.
     QueryNotPermitted => "query_not_permitted",
-        "The requestor may not send leasequeries. Add it to `leasequery.permitted`.";
+        "The requestor is not permitted to send leasequeries. To permit it, add its address to \
+         `leasequery.permitted`.";
     /// A leasequery has no giaddr to which the answer could go.
     QueryWithoutGiaddr => "query_without_giaddr",
-        "The leasequery has no giaddr to send the reply to. Correct the requestor, or set \
-         `leasequery.answer_without_giaddr`.";
+        "The leasequery has no giaddr to send the reply to. Configure the requestor to set giaddr, \
+         or enable `leasequery.answer_without_giaddr`.";
     /// A leasequery has no key, or several.
     QueryKeys => "query_keys",
-        "The leasequery does not specify exactly one address or identifier to look up. The \
-         requestor is faulty.";
+        "A leasequery must specify exactly one address or identifier to look up, but this query \
+         has none or several. The requestor is faulty.";
     /// A leasequery over UDP is about all VPNs at once, or has an unassigned type of VPN.
     QueryVpn => "query_vpn",
-        "The leasequery is for all VPNs, or has an unknown VPN type.";
+        "The leasequery must identify a single VPN, but it requests all VPNs or uses an unknown \
+         Virtual Subnet Selection (VSS) type.";
     /// A leasequery has a dialect that is switched off.
     QueryDialect => "query_dialect",
-        "The leasequery's dialect is disabled. Add it to `leasequery.dialects`.";
+        "The query uses a leasequery dialect (protocol variant) that is disabled. To enable the \
+         dialect, add it to `leasequery.dialects`.";
     /// This member knows that its ledger lacks leases.
     QueryDataIncomplete => "query_data_incomplete",
-        "The member is rebuilding a damaged database or has just joined. It answers leasequeries \
-         when it has caught up. Until then, query another server.";
+        "The member is rebuilding a damaged database or has just joined the cluster. It will \
+         answer leasequeries once it has caught up. Until then, query another server.";
     /// One requestor sent too many leasequeries, and others wait.
     QueryFlood => "query_flood",
-        "The requestor is sending so many leasequeries that it delays other requestors, so some \
-         of its queries are dropped.";
+        "Some of this requestor's leasequeries were dropped, because it is sending so many that \
+         other requestors are being delayed.";
     "query_authentication_missing",
-        "The leasequery has no authentication, and `leasequery.authentication_required` is set.";
+        "The leasequery is not authenticated, but `leasequery.authentication_required` is set.";
     "query_authentication_method",
-        "The leasequery is authenticated by a method that is not supported. Use `delayed` or \
-         `token`.";
+        "The leasequery uses an unsupported authentication method. Configure the requestor to use \
+         `delayed` or `token` authentication.";
     "query_authentication_secret",
-        "The leasequery uses a secret ID that does not exist or is not assigned to this \
-         requestor. Compare `[[leasequery.secret]]` and `secret_ids`.";
+        "The leasequery uses a secret ID that does not exist or is not assigned to this requestor. \
+         Check the `[[leasequery.secret]]` entries and the requestor's `secret_ids` setting.";
     "query_authentication_mismatch",
-        "The requestor's secret does not match `[[leasequery.secret]]`, or the leasequery was \
-         altered in transit.";
+        "The requestor's secret does not match the secret in `[[leasequery.secret]]`, or the \
+         leasequery was altered in transit.";
     "query_replayed",
         "The leasequery failed replay detection. Either someone is replaying a captured query, \
          or the requestor has reset its replay counter.";
@@ -482,95 +499,102 @@ table! {
     // Only in DHCPv6. Most of these also explain a status in a reply.
     /// All prefixes of the client's pools are delegated.
     NoPrefix => "no_prefix",
-        "All prefixes in the client's pools are delegated, or held for their previous subscriber \
-         lines (the `hold` setting). Add a `[[prefix_pool]]` to the subnet's `prefix_pools`.";
+        "All prefixes in the client's pools are either delegated or being held for the subscriber \
+         lines that last used them (the `hold` setting). Add a `[[prefix_pool]]` to the subnet's \
+         `prefix_pools`.";
     /// The free prefixes overlap leases of another length.
     PrefixesOverlap => "prefixes_overlap",
-        "The pool's delegated length has changed, and its new prefixes overlap old ones that may \
-         still be in use. Each becomes free when the old lease expires. To serve clients until \
-         then, add a second `[[prefix_pool]]`.";
+        "The pool's delegated prefix length has changed, and its new prefixes overlap old ones \
+         that may still be in use. Each new prefix becomes available when the overlapping lease \
+         expires. To serve clients until then, add a second `[[prefix_pool]]`.";
     /// The line has all IPv6 leases of this type that it may have.
     LineLimit => "line_limit",
-        "The subscriber line has reached the limit `clients6.prefixes_per_line` or \
-         `clients6.addresses_per_line`. The defaults are 4 prefixes and 128 addresses. Release \
-         one of its leases, or raise the limit. If its router was replaced, set \
-         `clients6.identify_by` to identify clients by line.";
+        "The subscriber line has reached the `clients6.prefixes_per_line` or \
+         `clients6.addresses_per_line` limit. The defaults are 4 prefixes and 128 addresses. \
+         Release one of the line's leases, or raise the limit. If the subscriber's router was \
+         replaced, set `clients6.identify_by` to identify clients by line.";
     /// The message has more IAs of one type than get a lease.
     TooManyIas => "too_many_ias",
-        "The client asks for more than 4 addresses or 4 prefixes, or for more than one of each \
-         where `clients6.identify_by` is not the DUID. Only the first IAs, up to that limit, are \
-         served. Configure fewer IAs on the client.";
+        "The client requested more addresses or prefixes than allowed. The limit is 4 of each, or \
+         one of each if `clients6.identify_by` selects an identifier other than the DUID. Identity \
+         associations (IAs) beyond the limit get no lease. Configure the client to request fewer \
+         IAs.";
     /// The client names a lease of another link.
     NotOnLink => "not_on_link",
-        "The client has an address or prefix from another link, most likely because it has \
-         moved. The client is assigned a new lease. If it has not moved, put all subnets of its \
-         link in the same `network`, and look for another device with its DUID.";
+        "The client has an address or prefix from another link, most likely because it has moved. \
+         The client will be assigned a new lease. If it has not moved, give all subnets on its \
+         link the same `network` setting, and check whether another device is using the same DUID.";
     /// No member has promised the lease to this client.
     NoBinding => "no_binding",
         "The client is renewing or releasing an address or prefix for which it has no lease in \
-         this cluster. The client is assigned a new lease if necessary. After a migration, \
+         this cluster. The client will be assigned a new lease if necessary. After a migration, \
          `leasehold lease import` lets clients keep their leases.";
     /// Another member may know the lease.
     LeaseUncertain => "lease_uncertain",
-        "The client has a lease that this server does not know, but that another server may have \
-         granted. The client keeps it until it expires. Restore the other server or, if it is \
-         powered off, run `leasehold cluster resume`.";
+        "This server has no record of the client's lease, but another server may have granted it. \
+         The client can keep the lease until it expires. Bring the other server back online or, if \
+         it is powered off, run `leasehold cluster resume`.";
     /// Another lease is reserved for the client than the one that it renews.
     ReservedInstead => "reserved_instead",
-        "A different address or prefix is reserved for this client. The reply assigned the \
-         reservation, and set the lifetimes of the old lease to zero. No action is needed.";
+        "A different address or prefix is reserved for this client. The server assigned the \
+         reserved address or prefix, and set the old lease's lifetimes to zero. No action is \
+         needed.";
     /// The message names the DUID of another server.
     OtherServerDuid => "other_server_duid",
-        "The client chose, or is renewing with, another DHCPv6 server. If this cluster replaces \
-         that server, add its DUID to `former_server_duids`.";
+        "The client selected another DHCPv6 server, or is renewing its lease with one. If this \
+         cluster has replaced that server, add the old server's DUID to `former_server_duids`.";
     /// The sender of a Relay-forward is no permitted relay agent.
     Relay6NotPermitted => "relay6_not_permitted",
-        "A Relay-forward came from an address that is not in `clients6.permitted_relays` or, if \
-         that list is not set, from a link-local or leased address. Add the relay agent to the \
-         list, or find the host that is forging messages.";
+        "A Relay-forward message came from an address that is not permitted to relay. If \
+         `clients6.permitted_relays` is set, only the listed addresses are permitted; otherwise, \
+         link-local and leased addresses are rejected. Add the relay agent to that list, or find \
+         the host that is forging messages.";
     /// A client has sent to the address of this member.
     ClientUnicast => "client_unicast",
-        "The client sent its message by unicast instead of to ff02::1:2, so its link is unknown. \
-         If a previous server allowed that, the client is answered when it rebinds. A load \
-         generator must act as a relay agent.";
+        "The client sent its message by unicast instead of multicasting it to ff02::1:2, so the \
+         server cannot determine the client's link. If a previous server told the client to use \
+         unicast, the client will be answered when it rebinds. If the sender is a load generator, \
+         configure it to act as a relay agent.";
     /// The relay layers do not fit into a lease.
     RelayDataTooLong => "relay_data_too_long",
         "The relay agents' headers and identifiers exceed 1,000 octets in total, so they cannot \
          be stored with the lease. Configure a shorter Interface-Id, Remote-ID or Subscriber-ID.";
     /// The message lacks an option that its type requires.
     MissingOption => "missing_option",
-        "The message lacks an option that its type requires: the Client Identifier, the Server \
-         Identifier, or an address. The client is faulty.";
+        "The message is missing an option that is required for this message type: the Client \
+         Identifier, the Server Identifier, or an address. The client is faulty.";
     /// The message has an option that its type forbids.
     ForbiddenOption => "forbidden_option",
-        "The message has an option that its type forbids, such as a Server Identifier in a \
-         Solicit, or an IA in an Information-request. The client is faulty.";
+        "The message contains an option that is not allowed in this message type, such as a Server \
+         Identifier in a Solicit, or an IA in an Information-request. The client is faulty.";
     /// The subnet does not record addresses that clients choose.
     RegistrationOff => "registration_off",
         "The client is registering a self-generated address (RFC 9686), but registration is \
-         disabled in its subnet. The address still works. To record it, set \
-         `clients6.address_registration`.";
+         disabled in its subnet. The client can still use the address. To record such addresses, \
+         enable `clients6.address_registration`.";
     /// The client may not choose the address that it reports.
     RegistrationRefused => "registration_refused",
-        "The client is registering an address that is leased, is not the source of its message, \
-         or is neither on its link nor in its delegated prefix. If routers advertise this prefix, \
-         add it as a `[[subnet6]]` in the same `network`.";
+        "The client's address registration was rejected for one of these reasons: the address is \
+         already leased, it differs from the message's source address, or it is outside both the \
+         client's link and its delegated prefix. If routers advertise the address's prefix on the \
+         link, add that prefix as a `[[subnet6]]` in the link's shared network.";
     /// A registration needs the log.
     RegistrationWithoutQuorum => "registration_without_quorum",
-        "The server has no quorum, so it cannot record the address that the client is \
-         registering. The address still works. Start or reconnect another member.";
+        "The server has no quorum, so it cannot record the address that the client is registering. \
+         The client can still use the address. Start or reconnect another member.";
     "option_malformed",
-        "A DUID, an IA, or an option that identifies the line or VPN has an invalid length or \
-         value. The client or its relay agent is faulty: inspect the message with tcpdump.";
+        "A DUID, an IA, or an option that identifies the subscriber line or VPN has an invalid \
+         length or value. The client or its relay agent is faulty: inspect the message with \
+         tcpdump.";
     "option_repeated",
-        "The message has two Client Identifiers, Server Identifiers or Relay Message options. The \
-         client or its relay agent is faulty.";
+        "The message contains a duplicate Client Identifier, Server Identifier or Relay Message \
+         option. The client or its relay agent is faulty.";
     "no_relay_message",
         "A Relay-forward message has no Relay Message option. The relay agent is faulty.";
     "too_many_layers",
-        "The message has passed through more than 9 relay agents. Look for a loop among them.";
+        "The message has passed through more than 9 relay agents. Look for a relay loop.";
     "misplaced_type",
-        "The message mixes Relay-forward and Relay-reply. A relay agent is faulty.";
+        "The message contains both Relay-forward and Relay-reply headers. A relay agent is faulty.";
 }
 
 #[cfg(test)]

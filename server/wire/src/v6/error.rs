@@ -23,7 +23,7 @@ impl From<DecodeReason> for DecodeError {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Error)]
 pub enum DecodeReason {
     /// A message has less than 4 octets, or a relay layer less than 34.
-    #[error("message is shorter than its header")]
+    #[error("message is too short to contain a DHCPv6 header")]
     Truncated,
     /// The length of an option exceeds the message or the option around it.
     #[error("option extends past the end of the message")]
@@ -32,7 +32,7 @@ pub enum DecodeReason {
     #[error("option is malformed")]
     OptionMalformed,
     /// An identifier or the Relay Message option occurs twice.
-    #[error("option is repeated")]
+    #[error("option appears more than once")]
     OptionRepeated,
     /// A relay layer has no Relay Message option.
     #[error("Relay Message option is missing")]

@@ -80,7 +80,7 @@ impl Directory {
                 is_replaced: log.get(MARKS, b"mark/superseded", "a mark", |_| Some(()))?.is_some(),
                 end: None,
             },
-            purged: log.get(MARKS, b"purged", "its purge mark", purged)?,
+            purged: log.get(MARKS, b"purged", "the Raft log's compaction marker", purged)?,
             image: Database::open(ledger_path(path)?, &[BINDINGS, IDENTIFIERS, NAMES, META])?,
             log,
         };
@@ -93,7 +93,7 @@ impl Directory {
             Some(position) => LogId::decode(&position).map(Some),
             None => Some(None),
         };
-        let applied = self.image.get(META, b"head", "its log position", position)?.flatten();
+        let applied = self.image.get(META, b"head", "the Raft log position", position)?.flatten();
         let id_at = |index: Option<u64>| match index.filter(|index| !self.is_purged(*index)) {
             Some(index) => self.entry(index).map(|entry| entry.map(|entry| entry.id)),
             None => Ok(None),
@@ -120,11 +120,11 @@ impl Directory {
     pub(super) fn ledger(&self) -> Result<Ledger> {
         let image = &self.image;
         let ledger = Ledger::new(
-            image.get(META, b"head", "its log position", decode)?.unwrap_or_default(),
+            image.get(META, b"head", "the Raft log position", decode)?.unwrap_or_default(),
             image.get(META, b"globals", "its members", decode)?,
             image.get(META, b"settings", "its configuration", decode)?,
         );
-        let mut ledger = ledger.ok_or_else(|| image.undecodable("its log position"))?;
+        let mut ledger = ledger.ok_or_else(|| image.undecodable("the Raft log position"))?;
         image.load(BINDINGS, "a lease", |_, value| Record::binding(value), &mut ledger)?;
         image.load(NAMES, "a DNS name", |_, value| Record::names(value), &mut ledger)?;
         image.load(IDENTIFIERS, "an identifier", |key, _| Record::identifier(key), &mut ledger)?;
@@ -138,7 +138,7 @@ impl Directory {
 
     /// Returns the records of the journal. The first ones may be merged already.
     pub(super) fn journal(&self) -> Result<Vec<JournalRecord>> {
-        let mark = self.log.get(MARKS, b"journal", "its journal mark", raft::two_numbers)?;
+        let mark = self.log.get(MARKS, b"journal", "the journal position", raft::two_numbers)?;
         let (deleted, last) = mark.unwrap_or_default();
         let last = last.max(self.log.last_number(JOURNAL)?.unwrap_or(0));
         let record = |number: u64| {
@@ -253,7 +253,7 @@ fn check_log_files(database: &Path, needs_write_ahead_log: bool) -> Result<()> {
         }
     }
     if needs_write_ahead_log && !has_write_ahead_log {
-        return Err(MigrationError::damaged(database, "its *.log file is missing"));
+        return Err(MigrationError::damaged(database, "the write-ahead log (*.log) is missing"));
     }
     Ok(())
 }

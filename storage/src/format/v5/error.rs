@@ -27,9 +27,9 @@ pub enum MigrationError {
     },
     /// A part of a data directory is missing, truncated or damaged.
     #[error(
-        "{} is damaged: {reason}. If this is a copy, copy it again. If the machine crashed, start \
-         and stop the member once with the release that wrote it. Otherwise omit this data \
-         directory",
+        "{} is damaged: {reason}. If this directory is a copy, copy it from the original again. If \
+         the machine crashed, start and stop the member once with the release that wrote the data. \
+         Otherwise, leave this directory out of the restore",
         path.display()
     )]
     Damaged {
@@ -40,7 +40,8 @@ pub enum MigrationError {
     },
     /// The path is no data directory.
     #[error(
-        "{} is not a data directory; specify one backup, or the data directories of the members",
+        "{} is not a data directory; specify either a single backup file or the members' data \
+         directories",
         path.display()
     )]
     NoDirectory {
@@ -49,8 +50,8 @@ pub enum MigrationError {
     },
     /// The data directory has another format.
     #[error(
-        "{} is not in format 5, the only format that is restored from data directories; start its \
-         member with `leasehold serve`",
+        "{} is not in format 5, and only format 5 data directories can be restored; to use this \
+         directory, start the member with `leasehold serve` instead",
         path.display()
     )]
     OtherFormat {
@@ -85,7 +86,7 @@ pub enum MigrationError {
     },
     /// The directories belong to two clusters.
     #[error(
-        "{} and {} belong to different clusters; specify the directories of one cluster",
+        "{} and {} belong to different clusters; all directories must come from the same cluster",
         first.display(),
         second.display()
     )]
@@ -98,8 +99,8 @@ pub enum MigrationError {
     /// A partner-down or a restore separated the members.
     #[error(
         "{} (epoch {}) and {} (epoch {}) were separated by a partner-down or a restore; omit the \
-         member that was declared down. To keep its last leases, first transfer them with \
-         `cluster join` using the release that wrote it",
+         directory of the member that was declared down. To keep that member's most recent leases, \
+         first transfer them with `cluster join`, using the release that wrote the data",
         .first.0.display(),
         .first.1,
         .second.0.display(),

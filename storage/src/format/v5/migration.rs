@@ -92,7 +92,9 @@ impl Migration {
         let earlier_conflicts = ledger.globals.conflicts;
         let journal_records =
             ledger.merge_journals(journals, now).map_err(|(position, number)| {
-                let reason = format!("the log lacks the journal records before number {number}");
+                let reason = format!(
+                    "the journal records before record {number} are missing from the Raft log"
+                );
                 MigrationError::damaged(&stopped[position].path, reason)
             })?;
         let source = MigrationSource::Directories {

@@ -167,7 +167,10 @@ impl Tls {
         shown: Option<&[CertificateDer<'_>]>,
     ) -> Result<ShownCertificate, TransportError> {
         let Some((leaf, issuers)) = shown.and_then(<[_]>::split_first) else {
-            return Err(unusable("certificate of the peer", "none was presented".to_owned()));
+            return Err(unusable(
+                "the peer's certificate",
+                "no certificate was presented".to_owned(),
+            ));
         };
         let trusted = self.trusted.as_ref();
         let is_certified = trusted.is_some_and(|trusted| has_signed(&**trusted, leaf, issuers));
@@ -292,7 +295,7 @@ fn fingerprint(certificate: &CertificateDer<'_>) -> Fingerprint {
 
 fn fingerprint_of_key(certificate: &CertificateDer<'_>) -> Result<Fingerprint, TransportError> {
     let parsed = ParsedCertificate::try_from(certificate)
-        .map_err(|error| unusable("certificate of a member", error.to_string()))?;
+        .map_err(|error| unusable("a member's certificate", error.to_string()))?;
     Ok(Fingerprint(Sha256::digest(parsed.subject_public_key_info()).into()))
 }
 

@@ -746,5 +746,5 @@ fn the_error_names_the_file_that_cannot_be_used() {
     check("", &key, &authority.pem, "the certificate cannot be used: no certificate found");
     check(&certificate, "", &authority.pem, "the private key cannot be used: ");
     check(&certificate, &other_key, &authority.pem, "the private key cannot be used: ");
-    check(&certificate, &key, "", "the certificate authority of the requestors cannot be used: ");
+    check(&certificate, &key, "", "the CA certificate for verifying requestors cannot be used: ");
 }

@@ -24,7 +24,7 @@ fn global(text: &str) -> Result<Ipv6Addr, String> {
             && it.to_ipv4_mapped().is_none()
     };
     text.parse().ok().filter(is_global).ok_or_else(|| {
-        format!("`{text}` is not a global IPv6 address; for example, \"2001:db8::1\"")
+        format!("`{text}` is not a global IPv6 address; use an address such as \"2001:db8::1\"")
     })
 }
 
@@ -38,7 +38,7 @@ pub(crate) fn read_interface(
     let mut take = |key| {
         let item = section.take(key)?;
         if lacks_servers {
-            item.fail("needs an IPv6 address in relay.servers");
+            item.fail("requires an IPv6 address in relay.servers");
         }
         Some(item)
     };

@@ -63,8 +63,8 @@ fn status([no_lease, dhcp, discovery, looped, frames]: [u64; 5], device: &Device
         ),
         format!(
             "refused6     {no_lease} packets without a lease, {dhcp} forged DHCPv6 messages, \
-             {discovery} forged neighbor discovery messages, {looped} packets to the sender's \
-             own prefix, {frames} frames of other VLANs"
+             {discovery} forged neighbor discovery messages, {looped} packets to the sender's own \
+             prefix, {frames} frames from other VLANs"
         ),
         format!("relayed6     {} messages, {dropped} dropped{reasons}", counters.relayed),
     ];
@@ -72,9 +72,12 @@ fn status([no_lease, dhcp, discovery, looped, frames]: [u64; 5], device: &Device
         let state = match (device.sockets.get(index), concentrator.agent.link_address(index)) {
             (Some(_), Some(address)) => &format!("up, link-address {address}"),
             (Some(_), None) => {
-                "up, no global address: servers must identify it by its Interface-Id"
+                "up, no global address: servers must identify this link by its Interface-Id"
             }
-            (None, _) => "DOWN or without a link-local address: its clients are not served",
+            (None, _) => {
+                "DOWN or without a link-local address: clients on this interface are not being \
+                 served"
+            }
         };
         lines.push(format!(
             "interface6   {}: {state}{}",

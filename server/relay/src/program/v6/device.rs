@@ -102,7 +102,7 @@ impl Relay for Device6 {
                 Action6::ReportRecovered => tracing::info!(
                     event = "table6_recovered",
                     leases = self.concentrator.leases.len(),
-                    "recovered all IPv6 leases of this relay agent from a server"
+                    "recovered all of this relay agent's IPv6 leases from a server"
                 ),
                 Action6::ReportLimit(prefix, lease) => tracing::warn!(
                     event = "prefix_limit_reached",
@@ -175,7 +175,7 @@ impl Device6 {
                     event = "server_silent",
                     server = %health.server,
                     "the DHCPv6 server has not responded for 10 s; existing routes are kept, but \
-                     only the other servers can answer clients"
+                     DHCPv6 service now depends on the remaining servers"
                 );
             }
         }
@@ -199,7 +199,7 @@ impl Device6 {
                 "no DHCPv6 server has responded since startup, and there was no saved subscriber \
                  table: all IPv6 packets are permitted"
             ),
-            false => tracing::info!(event = "guard6_closed", "a DHCPv6 server has answered"),
+            false => tracing::info!(event = "guard6_closed", "a DHCPv6 server has responded"),
         }
     }
 
@@ -238,7 +238,7 @@ impl Device6 {
                 self.kernel_fault = None;
                 tracing::info!(
                     event = "guard_works_again",
-                    "the kernel has accepted the IPv6 table"
+                    "the kernel has accepted the IPv6 subscriber table"
                 );
             }
             ThreadNotice::Kernel(KernelNotice::Loaded) => {}

@@ -170,6 +170,10 @@ impl Tables6 {
 fn report(routes: Result<(), GuardError>) {
     if let Err(error) = routes {
         let error = format!("{:#}", anyhow::Error::from(error));
-        tracing::warn!(event = "prefix_route_refused", error, "a subscriber cannot be reached");
+        tracing::warn!(
+            event = "prefix_route_refused",
+            error,
+            "a subscriber is unreachable because its route or neighbor entry could not be installed"
+        );
     }
 }

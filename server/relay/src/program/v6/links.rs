@@ -45,7 +45,7 @@ pub(crate) fn update(
             SocketChange::Closed => tracing::warn!(
                 event = "interface6_down",
                 interface = name,
-                "DHCPv6 clients on this interface are not served"
+                "DHCPv6 clients on this interface are not being served"
             ),
             SocketChange::None => {}
         }

@@ -12,7 +12,7 @@ use tokio::sync::oneshot;
 pub(crate) fn describe() {
     describe_gauge!(
         "leasehold_relay_leases6",
-        "IPv6 addresses and prefixes in the table, by state."
+        "IPv6 addresses and prefixes known to the relay agent, by state."
     );
     describe_counter!("leasehold_relay_messages6_total", "DHCPv6 messages that were relayed.");
     describe_counter!("leasehold_relay_dropped6_total", "DHCPv6 messages that were dropped.");
@@ -28,7 +28,8 @@ pub(crate) fn describe() {
     );
     describe_gauge!(
         "leasehold_relay_recovered6",
-        "1 once the complete IPv6 lease table has been received since startup."
+        "1 if the relay agent has received the complete IPv6 lease table from a server since \
+         startup."
     );
 }
 

@@ -44,7 +44,7 @@ pub(crate) fn start(
     }
     ensure!(
         duid::is_valid(relay_id),
-        "{}/relay-id must have at least {DUID_LEN_MIN} octets for DHCPv6; delete the file to \
+        "{}/relay-id must contain at least {DUID_LEN_MIN} octets for DHCPv6; delete the file to \
          generate a new relay-id",
         settings.state_dir.display()
     );

@@ -576,7 +576,7 @@ mod tests {
         let error = Format::AddressList.parse_text(&["192.0.2.1", "router"]).expect_err("a name");
         assert_eq!(error.to_string(), "`router` is not an IPv4 address");
         let error = Format::U16.parse_text(&["1", "2"]).expect_err("two");
-        assert_eq!(error.to_string(), "2 values given, at most 1 allowed");
+        assert_eq!(error.to_string(), "too many values: 2 given, but the maximum is 1");
     }
 
     #[test]

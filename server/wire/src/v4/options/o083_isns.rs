@@ -11,7 +11,7 @@ use crate::reader::Reader;
 const ENABLED_HEARTBEAT: u16 = 0x0003;
 
 pub(crate) static ISNS: Structure = Structure {
-    wanted: "three 16-bit numbers, followed by a 32-bit number and addresses",
+    wanted: "three 16-bit numbers, followed by a 32-bit number and a list of addresses",
     is_list: false,
     read: |value| {
         let mut reader = Reader::new(value);

@@ -13,7 +13,7 @@ const SERVICES: [&str; 3] = ["is", "cs", "es"];
 
 /// Option 139.
 pub(crate) static MOS_ADDRESSES: Structure = Structure {
-    wanted: "a service with addresses, such as `is 192.0.2.1`",
+    wanted: "a mobility service type followed by addresses, such as `is 192.0.2.1`",
     is_list: true,
     read: |value| read(value, |list| list.is_empty().then(String::new).or_else(|| addresses(list))),
     write: |_, text, out| {
@@ -27,7 +27,7 @@ pub(crate) static MOS_ADDRESSES: Structure = Structure {
 
 /// Option 140.
 pub(crate) static MOS_NAMES: Structure = Structure {
-    wanted: "a service with domain names, such as `is mos.example`",
+    wanted: "a mobility service type followed by domain names, such as `is mos.example`",
     is_list: true,
     read: |value| read(value, names),
     write: |_, text, out| {

@@ -6,7 +6,7 @@
 use super::structure::{Structure, addresses, parts, push_addresses, push_counted};
 
 pub(crate) static PCP_SERVERS: Structure = Structure {
-    wanted: "the addresses of one server, such as `192.0.2.1 192.0.2.2`",
+    wanted: "a list of addresses for one PCP server, such as `192.0.2.1 192.0.2.2`",
     is_list: true,
     read: |value| {
         parts(value, |reader| {

@@ -19,21 +19,24 @@ const EA_BITS_MAX: u8 = 48;
 const PORT_BITS: u8 = 16;
 
 pub(super) static MAP_E: Structure = Structure {
-    wanted: "a list with `rule 2001:db8::/40 192.0.2.0/24 16` and `br 2001:db8:ff::1`",
+    wanted: "a list of MAP-E rules and border relays, such as \
+             `rule 2001:db8::/40 192.0.2.0/24 16` and `br 2001:db8:ff::1`",
     is_list: true,
     read: |value| read(value, |counts| matches!(counts, (1.., 1.., 0, 0))),
     write,
 };
 
 pub(super) static MAP_T: Structure = Structure {
-    wanted: "a list with `rule 2001:db8::/40 192.0.2.0/24 16` and one `dmr 2001:db8:64::/64`",
+    wanted: "a list of MAP-T rules such as `rule 2001:db8::/40 192.0.2.0/24 16`, plus one default \
+             mapping rule such as `dmr 2001:db8:64::/64`",
     is_list: true,
     read: |value| read(value, |counts| matches!(counts, (1.., 0, 1, 0))),
     write,
 };
 
 pub(super) static LIGHTWEIGHT: Structure = Structure {
-    wanted: "a list with `br 2001:db8:ff::1` and at most one `bind 2001:db8:1::/56 192.0.2.7`",
+    wanted: "a list of border relays such as `br 2001:db8:ff::1`, plus at most one binding such as \
+             `bind 2001:db8:1::/56 192.0.2.7`",
     is_list: true,
     read: |value| read(value, |counts| matches!(counts, (0, 1.., 0, 0 | 1))),
     write,

@@ -52,7 +52,7 @@ pub(super) static VENDOR_OPTIONS: Structure = Structure {
 
 // [V-44]
 pub(super) static REFRESH_TIME: Structure = Structure {
-    wanted: "a number of seconds, at least 600",
+    wanted: "a number of seconds (600 or more)",
     is_list: false,
     read: read_seconds,
     write: |_, text, out| push_seconds(text, 600.., out),

@@ -283,7 +283,7 @@ impl TryFrom<(Ipv4Addr, Ipv4Addr)> for AddressRange {
 
     fn try_from((first, last): (Ipv4Addr, Ipv4Addr)) -> Result<AddressRange, &'static str> {
         let range = AddressRange(today::AddressRange { first, last });
-        (first <= last).then_some(range).ok_or("the range is reversed")
+        (first <= last).then_some(range).ok_or("the range ends before it starts")
     }
 }
 
@@ -305,7 +305,7 @@ impl TryFrom<(Ipv4Addr, u8)> for Prefix {
     fn try_from((address, len): (Ipv4Addr, u8)) -> Result<Prefix, &'static str> {
         (len <= 32)
             .then_some(Prefix(today::Prefix { address, len }))
-            .ok_or("the prefix is too long")
+            .ok_or("the prefix length must not exceed 32")
     }
 }
 
