@@ -29,12 +29,12 @@ fn demo_shows(environment: &[&str], exit_after: Option<&str>, expected: &[&str])
     }
     ensure!(child.wait().context("cannot wait")?.success(), "{said}");
     for words in expected.iter().chain(&[
-        "not for measuring performance",
+        "this is a debug build",
         "with two servers and a witness",
         "200 served",
         "(SIGKILL), the leader",
         "every client kept its address",
-        "and its IPv6 address and prefix",
+        "every client kept its IPv6 address and prefix",
         "leasehold lease list",
     ]) {
         ensure!(said.contains(words), "{words:?} is not in:\n{said}");
@@ -60,7 +60,7 @@ fn the_demo_serves_both_families_behind_a_concentrator() -> Result<()> {
     let expected = [
         "blocked     traffic from 10.77.255.253",
         "recovered 200 leases from the servers",
-        "the routes of 200 prefixes were restored",
+        "the routes to 200 delegated prefixes were restored",
     ];
     demo_shows(&[], Some("30s"), &expected)
 }

@@ -36,7 +36,7 @@ fn a_host_has_its_boot_file_at_every_member_and_after_a_failure() -> Result<()> 
     let rival = cluster.members[1].command(&["host", "add", "modem-2", "--mac", &mac(&modem)])?;
     let reason = String::from_utf8_lossy(&rival.stderr).into_owned();
     ensure!(
-        reason.contains("host modem-2: host modem-1 has one of the same identifiers"),
+        reason.contains("host modem-2: host modem-1 already uses one of this host's identifiers"),
         "{reason}"
     );
     for member in &mut cluster.members {

@@ -60,7 +60,7 @@ fn a_setup_with_a_used_id_is_repeated_with_another_or_with_none() -> Result<()> 
             let words = [&["setup", "--join", &peer, "--config", &config], more].concat();
             member.command_with_input(&words, &token)
         };
-        refused(&setup(&["--id", "1"])?, &["id 1 is or was in use"])?;
+        refused(&setup(&["--id", "1"])?, &["ID 1 has already been used"])?;
         done(&setup(more)?, &[&format!("member {expected} has joined")])?;
         done(&setup(more)?, &["already"])?;
     }
@@ -100,7 +100,7 @@ fn a_restore_chooses_an_id_or_takes_one_that_member_toml_lacks() -> Result<()> {
         write_id(member, line)?;
         let config = member.config_path().display().to_string();
         let restore = ["cluster", "restore", &file, "--config", &config, "--yes"];
-        refused(&member.command(&[&restore[..], &["--id", "1"]].concat())?, &["id 1 is or was"])?;
+        refused(&member.command(&[&restore[..], &["--id", "1"]].concat())?, &["ID 1 has already"])?;
         member.succeed(&[&restore[..], more].concat())?;
         member.start()?;
         assert_eq!(status(member)?["member"], expected);

@@ -48,7 +48,7 @@ fn a_relay_agent_that_reaches_one_server_blocks_its_stop_until_it_is_corrected()
     }
     cluster.members[1].start()?;
     cluster.wait_ready()?;
-    refused(&cluster.members[1].command(&["status", "--check"])?, &["reaches no server"])?;
+    refused(&cluster.members[1].command(&["status", "--check"])?, &["does not reach any server"])?;
     cluster.members[0].start()?;
     wait::success(|| cannot_stop(&cluster.members[0], &reason))?;
 

@@ -108,7 +108,7 @@ fn a_member_that_was_declared_down_rejoins_with_its_leases() -> Result<()> {
 
     let wrong = format!("{:032}{}", 0, &token[32..]);
     refused(&rejoin(&cluster, &wrong, &[])?, &["token is invalid"])?;
-    refused(&rejoin(&cluster, &token, &["--id", "2"])?, &["id 2 is or was in use"])?;
+    refused(&rejoin(&cluster, &token, &["--id", "2"])?, &["ID 2 has already been used"])?;
     ensure!(!data.join("former-member-2").exists());
     done(
         &rejoin(&cluster, &token, &[])?,

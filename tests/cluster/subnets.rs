@@ -64,7 +64,7 @@ fn clients_get_what_the_commands_set() -> Result<()> {
 
     refused("subnet set lab --pool 10.30.0.10-10.30.0.99", "`leasehold pool`")?;
     refused("subnet set lab --router ten", "subnet 10.30.0.0/24, options.routers")?;
-    refused("subnet remove lab", "2 ACTIVE LEASES WILL BE LOST")?;
+    refused("subnet remove lab", "2 ACTIVE LEASES WILL BE REVOKED")?;
     run("subnet remove lab --yes")?;
     run("class remove all")?;
     run("option remove domain-name-servers")?;

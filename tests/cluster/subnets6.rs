@@ -45,7 +45,10 @@ fn commands_make_subnets_prefix_pools_classes_and_hosts() -> Result<()> {
         ("subnet list --family all", "2001:db8:1::/80 homes"),
         ("prefix-pool list --output csv", "homes,,2001:db8:100::/48,56,256,1,255,0,1,"),
         ("host list", "2001:db8:1:0:1::7 fd00::/48"),
-        ("prefix-pool set homes --length 60 --check", "are blocked until it expires"),
+        (
+            "prefix-pool set homes --length 60 --check",
+            "cannot be delegated until that lease expires",
+        ),
     ] {
         let said = run(&cluster, line)?;
         ensure!(said.contains(words), "{line}: {said}");

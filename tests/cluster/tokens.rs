@@ -45,7 +45,7 @@ fn a_token_is_valid_at_all_members_until_one_removes_it() -> Result<()> {
     wait::success(|| {
         cluster.members[0].succeed(&["token", "remove", "ben"]).map(|text| said = text)
     })?;
-    ensure!(said.contains("m2 is unreachable") && said.contains("when it reconnects"), "{said}");
+    ensure!(said.contains("m2 is unreachable") && said.contains("until it reconnects"), "{said}");
     cluster.members[1].start()?;
     wait::until("removal at the return", TIMEOUT, || {
         (accepted(&cluster, &ben).ok()? == [false; 3]).then_some(())
@@ -103,7 +103,10 @@ fn tokens_in_files_are_valid_at_their_member_until_they_are_adopted() -> Result<
         })
     };
     reload()?;
-    refused(&first.command(&["token", "adopt", "--check"])?, &["`eve` of m3", "only read tokens"])?;
+    refused(
+        &first.command(&["token", "adopt", "--check"])?,
+        &["`eve` on m3", "only tokens with the `read` role"],
+    )?;
     ensure!(accepted(&cluster, &annas[1])? == [false, true, false]);
 
     refused(&first.command(&["token", "adopt"])?, &["`eve` of m3"])?;

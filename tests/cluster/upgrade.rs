@@ -62,7 +62,7 @@ fn a_cluster_is_upgraded_member_by_member_without_a_client_noticing() -> Result<
     let shown = cluster.members[0].succeed(&["cluster", "status"])?;
     let names: Vec<String> = [0, 2].map(|place| cluster.members[place].name.clone()).into();
     let waits = format!(
-        "version    data format {old}; upgrades to {new} as soon as {} can read it",
+        "version    data format {old}; the cluster will upgrade to format {new} as soon as {} can read that format",
         names.join(" and ")
     );
     ensure!(shown.contains(&waits), "{waits:?} is not in {shown}");
@@ -85,7 +85,7 @@ fn a_cluster_is_upgraded_member_by_member_without_a_client_noticing() -> Result<
     cluster.members[1].stop()?;
     ensure!(cluster.members[1].start().is_err(), "it cannot read its own disk");
     let words = cluster.members[1].last_words();
-    let said = "has layout 11, but this release supports only layouts up to 9";
+    let said = "uses layout version 11, but this release supports only versions up to 9";
     ensure!(words.contains(said), "{said:?} is not in {words}");
     cluster.members[1].kill()?;
     runs(&mut cluster, 1, new);

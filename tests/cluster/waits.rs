@@ -132,7 +132,7 @@ fn the_wait_for_a_revoked_infinite_lease_has_no_end_until_its_command_is_run() -
 
     let again = at.command(&["lease", "release", &address.to_string(), "--yes"])?;
     let error = String::from_utf8(again.stderr)?;
-    ensure!(error.contains(&format!("active lease of {address}\nended_lease: ")), "{error}");
+    ensure!(error.contains(&format!("active lease for {address}\nended_lease: ")), "{error}");
     let waits = json(at, &["wait", "list"])?;
     ensure!(waits[0]["kind"] == "ended_lease" && waits[0]["until"].is_null(), "{waits}");
     let command = waits[0]["command"].as_str().context("a command")?;

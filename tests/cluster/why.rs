@@ -88,7 +88,7 @@ fn the_reasons_for_silence_are_told_apart() -> Result<()> {
     check(3, 2, "not_known")?;
     check(4, 3, "no_subnet")?;
     let unknown = member.succeed(&["why", "--mac", "02:ff:ff:ff:ff:ff"])?;
-    ensure!(unknown.starts_with("No message from this client is known"), "{unknown}");
+    ensure!(unknown.starts_with("No message from this client has been recorded"), "{unknown}");
     Ok(())
 }
 

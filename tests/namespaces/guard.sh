@@ -227,7 +227,7 @@ check "reloads under traffic lose no packet" \
 check "nobody else has changed the table" not changed
 nft flush ruleset
 check "a removed table is noticed" within 5 changed 'removed rules'
-check "a change says so too" says 'reload it' add 10.9.0.30 sub0 $MAC1
+check "a change says so too" says 'must be reloaded' add 10.9.0.30 sub0 $MAC1
 guard load 20000
 guard add 10.9.0.10 sub0 $MAC1
 check "the host passes again" passes_ip host1

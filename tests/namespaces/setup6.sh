@@ -30,7 +30,7 @@ found() {
   setup_says "toml: written" "${@:2}" || return
   inside "$2" "$LEASEHOLD_BIN" serve --config "$STATE/$2.toml" >"$WORK/$2-serve.out" 2>&1 &
   disown
-  within 60 setup_says "answers $1 clients on eth0" "${@:2}"
+  within 60 setup_says "is serving $1 clients on eth0" "${@:2}"
 }
 
 check "a server for both families" found "DHCP and DHCPv6" server1 --family all

@@ -82,7 +82,7 @@ check "setup finds another DHCP server"
 boot b
 on b sh -c 'apt-get install --yes /packages/leasehold_*.deb' >"$work/install-b.out" 2>&1
 if on b leasehold setup eth1 --yes >"$work/refused.out" 2>&1; then false; fi
-grep -q "192.168.5.1 is already answering DHCP clients on eth1" "$work/refused.out"
+grep -q "another DHCP server is answering on eth1 (192.168.5.1)" "$work/refused.out"
 
 check "a second server joins"
 on a leasehold cluster token >"$work/token"
@@ -126,7 +126,7 @@ check "a lost server is replaced, and the new one serves both families of the cl
 on a leasehold cluster replace 2 --yes >"$work/replace.out"
 on a leasehold subnet add fd00:5::/64 --pool fd00:5::1:0/112 --yes >"$work/subnet6.out"
 ip -n "$lab-b" address add fd00:5::2/64 dev eth1 nodad
-grep -q "free addresses of .* (member 2) are held until" "$work/replace.out"
+grep -q "free addresses owned by .* (member 2) will be held until" "$work/replace.out"
 grep -q "leasehold setup INTERFACE --join 192.168.5.1:6747" "$work/replace.out"
 on b sh -c 'rm -r /var/lib/leasehold/* /etc/leasehold/member.toml'
 tail -n 1 "$work/replace.out" >"$work/token"

@@ -88,9 +88,13 @@ fn with_all_directories_old_and_new_clients_are_served_at_once() -> Result<()> {
     let mut members = [store.member(3)?, store.member(4)?];
     let both = ["2/data", "1/data"];
     says(restore(&store, &members[0], &both, &["--check"])?, 0, &["250 active", "30 unmerged"])?;
-    says(restore(&store, &members[0], &both, &[])?, 1, &["--yes", "never start again"])?;
+    says(restore(&store, &members[0], &both, &[])?, 1, &["--yes", "never start them again"])?;
     ensure!(is_empty(&members[0]));
-    says(restore(&store, &members[0], &both, &["--yes"])?, 0, &["serves all clients immediately"])?;
+    says(
+        restore(&store, &members[0], &both, &["--yes"])?,
+        0,
+        &["can serve all clients immediately"],
+    )?;
     ensure!(old_files(&store)? == before, "the old directories have changed");
     let has_secret = |bytes: &[u8]| bytes.windows(SECRET.len()).any(|p| p == SECRET.as_bytes());
     ensure!(!files(&members[0].data_dir())?.values().any(|(bytes, ..)| has_secret(bytes)));
@@ -122,10 +126,10 @@ fn without_a_member_the_restore_waits_and_says_so() -> Result<()> {
     // Only member 1 has the leases of its journal.
     for (id, given, missing, leases_len) in [(3, "1/data", 2, 250), (4, "2/data", 1, 220)] {
         let mut member = store.member(id)?;
-        let missing = format!("no current data directory of member {missing}");
+        let missing = format!("no up-to-date data directory was provided for member {missing}");
         says(restore(&store, &member, &[given], &[])?, 1, &[&missing, "LOST"])?;
         let restored = restore(&store, &member, &[given], &["--yes"])?;
-        says(restored, 0, &[&missing, "new clients get no address for 3643d"])?;
+        says(restored, 0, &[&missing, "new clients will not be assigned addresses for 3643d"])?;
         waits(&store, &mut member, leases_len)?;
     }
     Ok(())
@@ -136,7 +140,7 @@ fn the_backup_of_9961a72_is_restored_whole() -> Result<()> {
     let store = unpack()?;
     let mut member = store.member(4)?;
     let restored = restore(&store, &member, &["backup"], &["--yes"])?;
-    says(restored, 0, &["format 5", "new clients get no address for"])?;
+    says(restored, 0, &["format 5", "new clients will not be assigned addresses for"])?;
     waits(&store, &mut member, 220)
 }
 
@@ -200,7 +204,7 @@ fn the_old_member_toml_needs_a_new_id_and_a_new_directory() -> Result<()> {
     // These are the steps of docs/reference/format-5.md.
     fs::rename(store.path("1/data"), store.path("old"))?;
     let both = ["old", "2/data"];
-    says(restore(&store, &member, &both, &["--yes"])?, 1, &["member id 1 is or was in use"])?;
+    says(restore(&store, &member, &both, &["--yes"])?, 1, &["ID 1 has already been used"])?;
     edit("id = 1\n", "id = 3\n")?;
     says(restore(&store, &member, &both, &["--yes"])?, 0, &["member 3 is now"])?;
     member.start()?;
@@ -242,5 +246,5 @@ fn a_damaged_file_is_named_and_nothing_is_written() -> Result<()> {
     let mut copy = Command::new("cp");
     ensure!(copy.arg("-r").args([store.path("1/data"), store.path("copy")]).status()?.success());
     fs::remove_file(store.path("copy/log/000010.log"))?;
-    refused(&["copy", "2/data"], "copy/log is damaged: its *.log file is missing")
+    refused(&["copy", "2/data"], "copy/log is damaged: the write-ahead log (*.log) is missing")
 }

@@ -56,7 +56,8 @@ pub fn changed_host(
         ));
     }
     let vpn = entry.vpn.as_deref().unwrap_or_default();
-    let vpn = vpns::number_of_vpn(globals, vpn).map_err(|error| format!("vpn: {error}"))?;
+    let vpn =
+        vpns::number_of_vpn(globals, vpn).map_err(|error| format!("vpn: there is no {error}"))?;
     if let Some(text) = entry.subnet.as_deref().filter(|text| value::prefix6(text).is_ok()) {
         return Err(format!("subnet: `{text}` is not an IPv4 subnet; use ipv6.subnet"));
     }

@@ -67,7 +67,7 @@ fn a_faulty_client_is_served_when_it_stops_as_the_advice_says() -> Result<()> {
     let (at, relay) = (&cluster.members[0], cluster.relay(1, 0)?);
     let hasty = Client::new(1);
     let advice = advice_for(at, &relay, &hasty.discover(), "client_rate")?;
-    ensure!(advice.contains("when it slows down"), "{advice}");
+    ensure!(advice.contains("when the rate drops"), "{advice}");
     wait::hold(Duration::from_secs(3));
     ensure!(relay.exchange(&hasty.discover(), wait::TIMEOUT)?.kind() == kind::OFFER);
 

@@ -115,7 +115,10 @@ fn a_buffer_of_full_size_gets_no_advice_to_enlarge_it() -> Result<()> {
     let cluster = Cluster::start(1, false)?;
     ensure!(burst(&cluster, 40_000)? > 0.0);
     let advice = problem(&cluster.members[0], "buffer")?;
-    ensure!(advice.starts_with("Clients retransmit") && !advice.contains("rmem_max"), "{advice}");
+    ensure!(
+        advice.starts_with("Clients will retransmit") && !advice.contains("rmem_max"),
+        "{advice}"
+    );
     Client::new(39_999).obtain(&cluster.relay(2, 0)?).map(drop)
 }
 

@@ -57,9 +57,9 @@ fn a_member_with_a_flipped_bit_in_its_ledger_falls_silent_and_rejoins() -> Resul
     (2..300).try_for_each(|number| Client::new(number).obtain(&relay).map(drop))?;
     let advice = problem(faulty, "silent")?;
     ensure!(
-        faulty
-            .succeed(&["status"])?
-            .contains("is not serving because its database differs from all others"),
+        faulty.succeed(&["status"])?.contains(
+            "is not serving because its database differs from those of all other members"
+        ),
         "{advice}"
     );
     command_in(&advice, "rejoin")?;

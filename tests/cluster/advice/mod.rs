@@ -99,7 +99,7 @@ const CASES: [Case; 11] = [
         None,
     ),
     case(
-        ("not_for_class", "pools' `classes`"),
+        ("not_for_class", "pool's `classes`"),
         ("pool = [{ range = '198.18.N.10-198.18.N.39', classes = ['none'] }]", "POOL"),
         0,
         None,
@@ -123,13 +123,13 @@ const CASES: [Case; 11] = [
         Some("default_limit"),
     ),
     case(
-        ("relay_not_permitted", "Add the relay agent"),
+        ("relay_not_permitted", "add it to the appropriate list"),
         ("POOL\n[clients]\npermitted_relays = ['192.0.2.0/24']\n#", "POOL"),
         0,
         Some("unserved"),
     ),
     case(
-        ("ignored_class", "Correct the `match`"),
+        ("ignored_class", "correct the class's `match`"),
         (
             "POOL\n[[class]]\nname = 'x'\nignore = true\nmatch = 'not known'\n#",
             "POOL\n[[class]]\nname = 'x'\nignore = true\nmatch = 'known'\n#",

@@ -91,8 +91,8 @@ for link in "${LINKS[@]}"; do
 done
 
 check "the guard closes although no server answers leasequeries, and the status says so"
-within 30 says "only subscribers pass"
-within 30 says "192.0.2.1:67: answers DHCP, but NO LEASEQUERY"
+within 30 says "only subscriber traffic is permitted"
+within 30 says "192.0.2.1:67: answers DHCP, but NOT LEASEQUERIES"
 
 for link in "${LINKS[@]}"; do
   read -r interface place port number <<<"$link"
@@ -106,4 +106,4 @@ done
 check "a VLAN that relay.toml does not name is refused and counted"
 use intruder eth0.99 10.9.99.5
 is_refused intruder
-says " [1-9][0-9]* frames of other VLANs"
+says " [1-9][0-9]* frames from other VLANs"

@@ -97,7 +97,7 @@ fn refuse_assigned_type(number: &Number<'_>, by_requestor: bool) {
              draft protocol",
         ),
         false => item.fail(format!(
-            "{} is assigned to another message type ({assigned:?}); choose 19 or above, or set \
+            "{} is assigned to another message type ({assigned}); choose 19 or above, or set \
              force = true",
             number.value
         )),

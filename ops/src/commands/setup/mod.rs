@@ -322,7 +322,7 @@ fn confirm_clients(
         let others = others.join(" and ");
         if yes {
             bail!(
-                "{others} is already answering DHCP clients on {name}; stop that server first. If \
+                "another DHCP server is answering on {name} ({others}); stop it first. If \
                  it is a Leasehold server, join its cluster with --join instead"
             );
         }

@@ -86,7 +86,10 @@ fn a_file_that_was_shown_keeps_its_secrets() {
     let other = shown.source.replace("id = 1", "id = 2");
     let (status, body) = called.put_config("", Some("*"), &other);
     assert_eq!(status, 422, "{body}");
-    assert!(body.contains("network.toml:4: leasequery.secret[0].secret: refers to"), "{body}");
+    assert!(
+        body.contains("network.toml:4: leasequery.secret[0].secret: this placeholder refers to"),
+        "{body}"
+    );
 }
 
 #[test]

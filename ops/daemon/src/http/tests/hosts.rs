@@ -167,12 +167,12 @@ fn a_refusal_says_what_is_in_the_way() {
         409,
         "host c: host b already uses one of this host's identifiers",
     );
-    check("POST", "/v1/hosts", r#"[{"name":"c"}]"#, 400, "host 1 `c`: has 0 identifiers");
+    check("POST", "/v1/hosts", r#"[{"name":"c"}]"#, 400, "host 1 `c`: the host has 0 identifiers");
     let wrong = |rest: &str| format!(r#"[{{"name":"c","mac":"00:16:3e:00:00:05",{rest}}}]"#);
     for (rest, reason) in [
         (r#""classes":["silver"]"#, "classes: there is no [[class]] `silver`"),
         (r#""subnet":"10.9.0.0/24""#, "subnet: 10.9.0.0/24 is not in network.toml"),
-        (r#""circuit-id":"eth0""#, "circuit-id: is not unique across relay agents"),
+        (r#""circuit-id":"eth0""#, "circuit-id: a circuit ID is not unique across relay agents"),
         (r#""options":{"routers":["ten"]}"#, "options.routers: "),
         (r#""boot":{"next_server":"x"}"#, "boot.next_server: `x` is not an IPv4 address"),
         (r#""colour":1"#, "unknown field `colour`"),

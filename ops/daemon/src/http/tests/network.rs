@@ -173,7 +173,7 @@ fn classes_keep_their_order_and_stay_while_a_pool_needs_them() {
         409,
         "already",
     );
-    called.refused("DELETE /v1/classes/a", Value::Null, 409, "a pool of 10.0.0.0/24");
+    called.refused("DELETE /v1/classes/a", Value::Null, 409, "a pool in subnet 10.0.0.0/24");
     called.done("DELETE /v1/subnets/10.0.0.0/pools/10.0.0.100-10.0.0.110", Value::Null);
     called.done("DELETE /v1/classes/a", Value::Null);
     called.refused("GET /v1/classes/a", Value::Null, 404, "class a");

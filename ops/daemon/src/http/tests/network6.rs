@@ -94,7 +94,7 @@ fn each_family_has_its_own_objects_and_changes_keep_the_text() {
         "POST /v1/subnets6",
         json!({"prefix": "fd00:1::/64"}),
         422,
-        "prefix_pool lab: would delegate",
+        "prefix_pool lab: this pool would delegate",
     );
     called.refused("PUT /v1/labels/ipam/subnets6", json!([]), 409, "1 leases would be revoked");
     called.done("DELETE /v1/subnets6/fd00::/pools/fd00::100%2F120", Value::Null);
@@ -200,14 +200,14 @@ fn a_limited_token_stays_within_its_subnets_and_prefix_pools() {
     };
     let reserving = |prefix| subnet("reservation", json!([{"mac": MAC, "prefix": prefix}]));
     let check = |body, words| called.refused("POST /v1/subnets6", body, 403, words);
-    check(subnet("labels", json!([])), "does not have that label");
+    check(subnet("labels", json!([])), "does not have the required label");
     check(subnet("network", json!("south")), "is on the same link as 2001:db8:2::/64");
     check(subnet("prefix_pools", json!(["shops"])), "prefix pool shops");
     check(subnet("prefix", json!("2001:db8:200::/48")), "prefix pool shops");
-    check(subnet("interface_ids", json!(["eth0"])), "clients of other subnets");
+    check(subnet("interface_ids", json!(["eth0"])), "clients that belong to other subnets");
     called.member.recent6.relay_sources.add("2001:db8:3::9".parse().unwrap(), 0);
     check(subnet("pools", json!(["2001:db8:3::/64"])), "a relay agent sends from 2001:db8:3::9");
-    check(reserving("2001:db8:200::/48"), "in a prefix pool with that label");
+    check(reserving("2001:db8:200::/48"), "in a prefix pool that has the required label");
     called.done("POST /v1/subnets6", reserving("2001:db8:100::/56"));
     let ipv4 = json!({"prefix": "10.9.0.0/24", "labels": ["north"], "network": "south"});
     called.refused("POST /v1/subnets", ipv4, 403, "is on the same link");
@@ -239,7 +239,12 @@ fn a_host_may_name_a_subnet_of_each_family() {
     let line = json!({"circuit-id": "port", "ipv6": ipv6});
     called.done("PUT /v1/hosts/a", line.clone());
     let mut old = json!({"circuit-id": "port", "address": "10.0.0.7"});
-    called.refused("PUT /v1/hosts/a", old.clone(), 400, "the host does not apply to DHCPv4");
+    called.refused(
+        "PUT /v1/hosts/a",
+        old.clone(),
+        400,
+        "only ipv6.subnet does not apply to DHCPv4",
+    );
     old["subnet"] = "10.0.0.0/24".into();
     called.done("PUT /v1/hosts/a", old);
     let found = &read(&called, "/v1/hosts?circuit-id=port")["items"];
@@ -256,8 +261,11 @@ fn a_host_may_name_a_subnet_of_each_family() {
         called.refused("PUT /v1/hosts/a", json!({"mac": MAC, "ipv6": ipv6}), 400, words)
     };
     check(json!({"subnet": "2001:db8:2::/65"}), "is not in network.toml");
-    check(json!({"subnet": "2001:db8:2::/64", "address": "2001:db8:1::7"}), "not in any subnet of");
-    check(json!({"lease": "infinite"}), "ipv6.lease: is too long");
+    check(
+        json!({"subnet": "2001:db8:2::/64", "address": "2001:db8:1::7"}),
+        "not in any subnet where",
+    );
+    check(json!({"lease": "infinite"}), "ipv6.lease: the duration is too long");
 }
 
 #[test]

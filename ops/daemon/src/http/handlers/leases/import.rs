@@ -109,7 +109,7 @@ fn lease(
     let relay_agent_information =
         option_82.map_err(|reason| format!("relay_agent_information: {reason}"))?;
     let vpn = number_of_vpn(view.globals(), record.vpn.as_deref().unwrap_or_default());
-    let vpn = vpn.map_err(|error| format!("vpn: {error}"))?;
+    let vpn = vpn.map_err(|error| format!("vpn: there is no {error}"))?;
     let is_declined = match record.state.as_deref() {
         None | Some("" | "active") => false,
         Some("declined") => true,

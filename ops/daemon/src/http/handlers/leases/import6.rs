@@ -66,7 +66,7 @@ async fn post(
 fn values(record: &LeaseRecord6, globals: &Globals) -> Result<LeaseValues6, String> {
     let mut values = record.values().map_err(|mistakes| mistakes.join("; "))?;
     let vpn = number_of_vpn(globals, record.vpn.as_deref().unwrap_or_default());
-    values.details.device_mut().vpn = vpn.map_err(|error| format!("vpn: {error}"))?;
+    values.details.device_mut().vpn = vpn.map_err(|error| format!("vpn: there is no {error}"))?;
     Ok(values)
 }
 
