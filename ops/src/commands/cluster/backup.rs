@@ -98,7 +98,7 @@ pub(super) fn describe(summary: &BackupSummary) -> String {
     let taken = date(origin.taken_at_seconds);
     format!(
         "cluster {:032x}, backup taken by member {} on {taken}, up to log entry {}, {} records, \
-         data format {}",
+         release {}",
         origin.cluster, origin.member, summary.index, summary.records, origin.program
     )
 }

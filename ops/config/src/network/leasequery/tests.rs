@@ -236,7 +236,7 @@ fn numbers_that_are_taken_are_refused_unless_forced() {
     refused(
         "known = 14",
         &[&format!(
-            "3 numbers.known: 14 {type_taken} (BulkLeaseQuery); choose 19 or above, or set force = true"
+            "3 numbers.known: 14 {type_taken} (bulkleasequery); choose 19 or above, or set force = true"
         )],
         false,
     );
