@@ -146,6 +146,19 @@ fn a_drain_is_suspended_while_the_last_server_is_stopped_and_can_end_with_a_rest
 }
 
 #[test]
+fn a_stop_right_after_an_undrain_leaves_free_addresses_to_the_other_server() -> Result<()> {
+    let mut cluster = Cluster::start6(2, true, &format!("{NETWORK}{NETWORK6}"))?;
+    has_its_share(&cluster.members[0], 2)?;
+    cluster.members[0].succeed(&["cluster", "drain", "m2"])?;
+    cluster.members[0].succeed(&["cluster", "undrain", "m2"])?;
+    ensure!(cluster.members[0].stop()?.success());
+    let (mut v4, mut v6) = (Subscribers::v4(&cluster, 1)?, Subscribers::v6(&cluster)?);
+    cluster.wait_ready()?;
+    assert_eq!([v4.serve(10)?, v6.serve(10)?], [10, 10], "{}", cluster.last_words());
+    Ok(())
+}
+
+#[test]
 #[ignore = "test-system/load: generates load"]
 fn a_kill_at_any_step_of_a_suspension_is_recovered() -> Result<()> {
     let mut cluster = Cluster::start(2, false)?;

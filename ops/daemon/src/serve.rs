@@ -63,6 +63,8 @@ const STOP_DEADLINE: Duration = Duration::from_secs(5);
 const HAND_OVER_DEADLINE: Duration = Duration::from_secs(1);
 /// The time for a drained server to take over from the last other one.
 const SUSPENSION_DEADLINE: Duration = Duration::from_secs(15);
+/// The time for a server without free addresses to get some from the one that stops.
+const SHARING_DEADLINE: Duration = Duration::from_secs(5);
 /// The interval at which samples of histograms are merged. Without this they would fill the memory
 /// while nobody reads `/metrics`.
 const UPKEEP_INTERVAL: Duration = Duration::from_secs(2);
@@ -230,6 +232,8 @@ pub async fn serve(
     if ended == Ended::Stopped {
         let suspended = running.member.suspend_drain_if_last();
         within("the suspension of a drain", SUSPENSION_DEADLINE, suspended).await;
+        let shared = running.member.wait_until_pools_are_shared();
+        let _ = tokio::time::timeout(SHARING_DEADLINE, shared).await;
     }
     within("the handover", HAND_OVER_DEADLINE, running.member.hand_over_lead()).await;
     // A member that starts again has lost its part in the cluster or its disk.

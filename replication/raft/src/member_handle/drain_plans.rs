@@ -125,11 +125,29 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
     /// Returns the applied index if the heir has free addresses in each pool that can be shared.
     fn index_with_share_of(&self, heir: MemberId) -> Option<u64> {
         let view = self.view();
-        let (view, me) = (&*view, self.member_id());
-        let is_shared = |pool| view.free_count(heir, pool) > 0 || view.free_count(me, pool) < 2;
         let globals = view.globals();
-        let has_share = !globals.draining.contains(&heir)
-            && Layout::of(view).pools().into_iter().all(is_shared);
+        let has_share = !globals.draining.contains(&heir) && self.shares_pools(&*view, &[heir]);
         has_share.then_some(globals.applied_index)
+    }
+
+    /// Before a stop, waits until the other servers can assign addresses from each pool. They cannot
+    /// right after an undrain, a join or the addition of a pool. The caller sets a deadline.
+    pub async fn wait_until_pools_are_shared(&self) {
+        let is_done = || {
+            let (mut heirs, view) = (self.serving(), self.view());
+            heirs.retain(|id| !view.globals().draining.contains(id));
+            heirs.is_empty() || self.shares_pools(&*view, &heirs)
+        };
+        while self.mode().commits() && !is_done() {
+            RT::sleep(PAUSE).await;
+        }
+    }
+
+    /// False if this server has addresses to spare in a pool in which none of the others has any.
+    fn shares_pools(&self, view: &impl LedgerView, others: &[MemberId]) -> bool {
+        Layout::of(view).pools().into_iter().all(|pool| {
+            others.iter().any(|id| view.free_count(*id, pool) > 0)
+                || view.free_count(self.member_id(), pool) < 2
+        })
     }
 }
