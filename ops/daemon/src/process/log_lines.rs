@@ -10,7 +10,7 @@ use tracing_subscriber::fmt::{FmtContext, FormatEvent, FormatFields};
 use tracing_subscriber::registry::LookupSpan;
 
 /// These lines are frequent, and other programs parse them to their end.
-const WITHOUT_MESSAGE: [&str; 5] = [
+pub(super) const WITHOUT_MESSAGE: [&str; 5] = [
     events::LEASE_BEGAN,
     events::LEASE_ENDED,
     events::LEASE6_BEGAN,

@@ -1,5 +1,6 @@
 //! Writes the log to standard error.
 
+use super::log_fields::QuotedFields;
 use super::log_lines::Completed;
 use super::old_names::WithOldEvents;
 use super::targets;
@@ -25,10 +26,13 @@ pub fn install(config: &LogConfig) -> Result<(), ServeError> {
     let text = fmt::format().with_target(false).with_ansi(io::stderr().is_terminal());
     let installed = match format {
         // journald has its own timestamps.
-        LogFormat::Text if is_for_journald => {
-            builder.event_format(completed(text.without_time(), format, true)).try_init()
+        LogFormat::Text if is_for_journald => builder
+            .fmt_fields(QuotedFields)
+            .event_format(completed(text.without_time(), format, true))
+            .try_init(),
+        LogFormat::Text => {
+            builder.fmt_fields(QuotedFields).event_format(completed(text, format, false)).try_init()
         }
-        LogFormat::Text => builder.event_format(completed(text, format, false)).try_init(),
         LogFormat::Json => {
             let builder = builder.json().flatten_event(true).with_current_span(false);
             builder.map_event_format(|lines| completed(lines, format, is_for_journald)).try_init()

@@ -2,6 +2,7 @@
 
 pub mod descriptors;
 pub mod events;
+mod log_fields;
 mod log_lines;
 pub mod logging;
 mod old_names;
