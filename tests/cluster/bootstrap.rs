@@ -111,6 +111,9 @@ fn the_wiped_server_of_a_pair_waits_for_the_operator() -> Result<()> {
     let mut cluster = listed(2, false)?;
     cluster.members.iter_mut().try_for_each(MemberProcess::start)?;
     let id = formed(&cluster)?;
+    let log = String::from_iter(cluster.members.iter().map(MemberProcess::log));
+    let mut warnings = log.lines().filter(|line| line.contains("WARN"));
+    assert_eq!(warnings.find(|it| it.contains("peer_refused") || it.contains("id_changed")), None);
     wipe(&mut cluster.members[0])?;
     waits_because(&cluster.members[0], &["no quorum", "leasehold cluster replace m1"])?;
     assert!(cluster.members[1].log().contains("leasehold cluster replace m1"));

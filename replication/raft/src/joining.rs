@@ -173,7 +173,12 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     ) -> Result<Bytes, String> {
         let admitted = self.admit(body, shown).await;
         if let Err(error) = &admitted {
-            tracing::warn!(event = "join_refused", reason = %error);
+            // Members that join at the same time may choose the same id, and then try another.
+            if !matches!(error, ReplicationError::MemberIdUsed { .. }) {
+                tracing::warn!(event = "join_refused", reason = %error);
+            } else {
+                tracing::info!(event = "join_refused", reason = %error);
+            }
         }
         Ok(encode_result(&admitted, |writer, admission| {
             admission.write(writer);

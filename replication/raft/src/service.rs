@@ -112,8 +112,14 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         metrics::peer_refused(refusal);
         let member = hello.map(|hello| hello.member.0);
         // A new member tries to connect before this one has applied its enrollment.
-        if refusal != HandshakeRefusal::NotEnrolled && self.is_news(member, refusal.as_str()) {
+        if refusal == HandshakeRefusal::NotEnrolled || !self.is_news(member, refusal.as_str()) {
+            return;
+        }
+        // The cluster also calls a new member before that has stored the result of its join.
+        if refusal != HandshakeRefusal::NotInitialized {
             tracing::warn!(event = "peer_refused", member, reason = %refusal);
+        } else {
+            tracing::info!(event = "peer_refused", member, reason = %refusal);
         }
     }
 

@@ -239,7 +239,12 @@ impl Bootstrap {
                 Err(reason) => {
                     if self.is_new_reason(&caller.name, &reason) {
                         let name = &caller.name;
-                        tracing::warn!(target: targets::SERVE, event = events::BOOTSTRAP_REFUSED, name, reason);
+                        // Refusals are normal while the cluster is forming.
+                        if cluster::shown(api).config_revision > 0 {
+                            tracing::warn!(target: targets::SERVE, event = events::BOOTSTRAP_REFUSED, name, reason);
+                        } else {
+                            tracing::info!(target: targets::SERVE, event = events::BOOTSTRAP_REFUSED, name, reason);
+                        }
                     }
                     Answer::Refused(reason)
                 }

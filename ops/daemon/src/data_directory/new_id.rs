@@ -59,7 +59,7 @@ pub(super) fn carry_out(path: &Path, present: MemberId) -> io::Result<MemberId> 
         // After a crash between the two writes, the old spare would take the new id back.
         fs::remove_file(spare::path_of(&path.join(IDENTITY)))?;
         write_identity(path, new)?;
-        tracing::warn!(
+        tracing::info!(
             target: targets::SERVE, event = events::MEMBER_ID_CHANGED, member = %new,
             former = %present, old_data = %folder.display()
         );
