@@ -68,6 +68,15 @@ groups:
           description: "A missing member still counts toward the quorum size, so the cluster tolerates fewer failures."
           page: docs/operate/monitoring.md#leaseholdmembermissing
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdmembermissing
+      - alert: LeaseholdMemberReplaced
+        expr: sum by (cluster) (increase(leasehold_members_replaced_total[15m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "A member rejoined the cluster with an empty data directory"
+          action: "Find the `predecessor_removed` event in the leader's log. If the member was not reinstalled on purpose, check that its data directory is on persistent storage."
+          description: "The member was replaced automatically. If it is a server, its former free addresses cannot be assigned until the MCLT has passed."
+          page: docs/operate/monitoring.md#leaseholdmemberreplaced
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdmemberreplaced
       - alert: LeaseholdMemberDrained
         expr: max by (cluster, member) (leasehold_member_drained) == 1
         for: 2h

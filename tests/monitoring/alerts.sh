@@ -308,6 +308,15 @@ stage_missing() {
   fires "a member was reinstalled" LeaseholdMemberMissing
   admin server1 cluster remove 3 --yes
   over
+
+  # Under the same name, it replaces its old entry.
+  end witness
+  empty_member witness 31
+  start witness
+  admin server1 cluster token | admin witness cluster join --peer 192.0.2.1:6747
+  write_authorities
+  fires "a member lost its data directory" LeaseholdMemberReplaced
+  over
 }
 
 stage_isolated() {

@@ -33,6 +33,10 @@ pub const METRICS: &[(&str, &str)] = &[
     ("leasehold_peer_lag_entries", "Number of Raft log entries that the peer has not applied yet"),
     ("leasehold_peer_round_trip_seconds", "Round-trip time to the peer"),
     ("leasehold_peer_clock_skew_seconds", "Clock skew: the peer's clock minus this member's clock"),
+    (
+        "leasehold_members_replaced_total",
+        "Unreachable members that were replaced automatically by a reinstalled machine while this member was the leader",
+    ),
     ("leasehold_peer_refusals_total", "Refused peer connections, by reason"),
     (
         "leasehold_proposals_refused_total",
@@ -129,6 +133,8 @@ pub(crate) fn show<RT: AsyncRuntime>(
     };
     metrics::gauge!("leasehold_isolated_service_remaining_seconds").set(remaining);
     metrics::gauge!("leasehold_partner_may_serve").set(u8::from(published.member.sign().is_some()));
+    // Prometheus sees the first increase only if the series already exists.
+    members_replaced(0);
     let apart = clocks.wall().millis_since(Timestamp(0)) - now.0;
     for (peer, state) in published.member.peers().iter().filter(|(peer, _)| *peer != me) {
         let in_contact = published.member.peers().in_contact(peer, now).is_some();
@@ -147,6 +153,10 @@ pub(crate) fn show<RT: AsyncRuntime>(
 
 pub(crate) fn second_cluster(is_running: bool) {
     metrics::gauge!("leasehold_second_cluster").set(u8::from(is_running));
+}
+
+pub(crate) fn members_replaced(count: u64) {
+    metrics::counter!("leasehold_members_replaced_total").increment(count);
 }
 
 pub(crate) fn proposal_refused(fault: ProposalFault) {

@@ -53,6 +53,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             return Err(needs_replace(old, newcomer, "that member is still running"));
         }
         self.remove(old).await?;
+        crate::metrics::members_replaced(1);
         tracing::warn!(
             event = "predecessor_removed",
             member = old.0,
