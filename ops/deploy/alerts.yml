@@ -191,7 +191,8 @@ groups:
           page: docs/operate/monitoring.md#leaseholdfilesdamaged
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdfilesdamaged
       - alert: LeaseholdBackupOverdue
-        expr: time() - max by (cluster) (leasehold_backup_last_success_timestamp_seconds{kind="scheduled"} > 0) > 36 * 3600
+        # Only the server that took the backup reports it, and that server may be down or reinstalled.
+        expr: time() - max by (cluster) (max_over_time(leasehold_backup_last_success_timestamp_seconds{kind="scheduled"}[7d]) > 0) > 36 * 3600
         for: 15m
         labels: { severity: warning }
         annotations:
