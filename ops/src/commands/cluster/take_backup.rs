@@ -68,6 +68,10 @@ fn to_folder(api: &AdminClient, arguments: &BackupArguments, path: &Path) -> Res
     let cluster = api.get::<Status>(CLUSTER_PATH)?.cluster;
     let cluster = cluster.context("the member does not belong to a cluster yet")?;
     let folder = BackupFolder::open(path, &cluster)?;
+    // File names have a resolution of one second.
+    if folder.file_at(jiff::Timestamp::now()).exists() {
+        std::thread::sleep(std::time::Duration::from_secs(1));
+    }
     let file = folder.file_at(jiff::Timestamp::now());
     to_file(api, arguments, &file)?;
     if let Some(keep) = arguments.keep {
