@@ -22,6 +22,7 @@
 //! `LEASEHOLD_OLD_BIN`, so do the upgrades from it. The suite needs root.
 
 mod attack;
+mod bootstrap;
 mod fault;
 mod files;
 mod full_disk;

@@ -107,6 +107,7 @@ pub(crate) fn all(long: bool) -> Vec<Story> {
             stories.push(Story::new(name, move || kill_often(shape)).alone());
         }
     }
+    stories.push(Story::new("bootstrap: members are cut off", crate::bootstrap::play));
     stories.push(Story::new("soak", soak::play).alone());
     let mut add = |name: &str, play: fn() -> Result<()>| stories.push(Story::new(name, play));
     add("pair: the power fails everywhere", || lose_all_power(Shape::Pair));

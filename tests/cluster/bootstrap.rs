@@ -5,86 +5,22 @@ use std::fs;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use tests::cluster::{Cluster, NETWORK, status};
-use tests::member::{MemberProcess, Role};
+use tests::bootstrap::{SECRET, formed, listed, wipe};
+use tests::cluster::{Cluster, status};
+use tests::member::MemberProcess;
 use tests::random::Random;
 use tests::subscribers::Subscribers;
 use tests::wait;
 
 use crate::formation::refused;
 
-const SECRET: &str = "0123456789abcdef0123456789abcdef\n";
-
-/// Returns members with `[bootstrap]` and without ids. The first is listed by a DNS name.
-fn listed(servers: u64, witness: bool) -> Result<Cluster> {
-    let cluster = Cluster::unformed(servers, witness)?;
-    let address =
-        |it: &MemberProcess| it.addresses.peer.to_string().replace("127.0.0.1:", "localhost:");
-    let entry = |it: &MemberProcess| {
-        let role = if it.role == Role::Witness { "witness" } else { "server" };
-        format!("{{ name = {:?}, address = {:?}, role = {role:?} }},", it.name, address(it))
-    };
-    let list: String = cluster.members.iter().map(entry).collect();
-    let shared = cluster.folder().join("secret");
-    fs::write(&shared, SECRET)?;
-    fs::write(cluster.folder().join("first.toml"), NETWORK)?;
-    for member in &cluster.members {
-        let text = fs::read_to_string(member.config_path())?;
-        let kept =
-            text.lines().filter(|line| !line.starts_with("id =") && !line.starts_with("advertise"));
-        fs::write(member.config_path(), Vec::from_iter(kept).join("\n"))?;
-        member.extend_config(&format!(
-            "[bootstrap]\nmembers = [{list}]\nsecret_file = \"secret\"\nnetwork = \"../first.toml\"\n"
-        ))?;
-        let secret = match member.role {
-            Role::Server => SECRET.into(),
-            Role::Witness => {
-                let mut command = std::process::Command::new(tests::member::binary()?);
-                command.args(["cluster", "witness-secret", &member.name, "--secret-file"]);
-                command.arg(&shared).output()?.stdout
-            }
-        };
-        fs::write(member.config_path().with_file_name("secret"), secret)?;
-    }
-    Ok(cluster)
-}
-
 fn waits_because(member: &MemberProcess, words: &[&str]) -> Result<()> {
     wait::success(|| refused(&member.command(&["status", "--check"])?, words))
 }
 
-/// Waits until all members vote in one configured cluster that has no others. Returns its id.
-fn formed(cluster: &Cluster) -> Result<String> {
-    let mut ids = BTreeSet::new();
-    wait::success(|| {
-        ids.clear();
-        for member in &cluster.members {
-            let seen = status(member)?;
-            let members = seen["members"].as_array().context("no members")?;
-            ensure!(seen["config_revision"] == 1 && seen["mode"] == "quorum", "{seen}");
-            ensure!(members.len() == cluster.members.len(), "{seen}");
-            ensure!(
-                members.iter().all(|it| it["voter"] == true && it["contact"] == true),
-                "{seen}"
-            );
-            ids.insert(seen["cluster"].to_string());
-        }
-        Ok(())
-    })
-    .with_context(|| cluster.last_words())?;
-    ensure!(ids.len() == 1, "{ids:?}");
-    ids.pop_first().context("no cluster")
-}
-
-fn wipe(member: &mut MemberProcess) -> Result<()> {
-    member.kill()?;
-    fs::remove_dir_all(member.data_dir())?;
-    member.start()
-}
-
 #[test]
 fn empty_members_form_one_cluster_and_a_wiped_founder_joins_it_again() -> Result<()> {
-    let mut cluster = listed(2, true)?;
+    let mut cluster = listed(Cluster::unformed(2, true)?)?;
     cluster.members[2].start()?;
     cluster.members[0].start()?;
     waits_because(&cluster.members[0], &["m2 at 127.0.0.2", "is not responding"])?;
@@ -108,7 +44,7 @@ fn empty_members_form_one_cluster_and_a_wiped_founder_joins_it_again() -> Result
 
 #[test]
 fn the_wiped_server_of_a_pair_waits_for_the_operator() -> Result<()> {
-    let mut cluster = listed(2, false)?;
+    let mut cluster = listed(Cluster::unformed(2, false)?)?;
     cluster.members.iter_mut().try_for_each(MemberProcess::start)?;
     let id = formed(&cluster)?;
     let log = String::from_iter(cluster.members.iter().map(MemberProcess::log));
@@ -122,10 +58,9 @@ fn the_wiped_server_of_a_pair_waits_for_the_operator() -> Result<()> {
     Ok(())
 }
 
-/// Kills and pauses members during the bootstrap, and then wipes one. A paused member is
-/// unreachable, like one behind a partition.
+/// Kills and pauses members during the bootstrap, and then wipes one.
 fn disturbed_bootstrap(seed: u64) -> Result<()> {
-    let (mut cluster, mut random) = (listed(2, true)?, Random::new(seed));
+    let (mut cluster, mut random) = (listed(Cluster::unformed(2, true)?)?, Random::new(seed));
     let (first, mut serving) = (random.below(3), BTreeSet::new());
     (0..3).try_for_each(|it| cluster.members[(first + it) % 3].start())?;
     let mut watch = |cluster: &Cluster, millis: usize, paused| {

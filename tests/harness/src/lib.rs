@@ -10,6 +10,7 @@
 //! Tests wait for conditions with [`wait`], and not for a fixed time.
 
 pub mod authentication;
+pub mod bootstrap;
 pub mod check;
 pub mod client;
 pub mod client6;
