@@ -21,8 +21,8 @@ pub struct Certificate {
     /// The path to the certificate file; null if the cluster issues and renews the certificate
     /// itself.
     pub file: Option<String>,
-    /// The SHA-256 fingerprint of the member's pinned public key; null if the key is not pinned and
-    /// may change when the certificate is renewed.
+    /// The SHA-256 fingerprint of the member's pinned public key. Null if the key is not pinned, in
+    /// which case it may change when the certificate is renewed.
     pub key: Option<String>,
 }
 
@@ -33,7 +33,8 @@ pub const AUTHORITY_NAMES_PATH: &str = "/v1/cluster/authority/names";
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewAuthorityNames {
-    /// The DNS names to add. A name that contains a dot also covers its subdomains.
+    /// The DNS names to add to the CA's name constraints. Adding a name that contains a dot, such
+    /// as `example.net`, also permits its subdomains.
     pub names: Vec<String>,
 }
 
@@ -43,6 +44,6 @@ pub struct NewAuthorityNames {
 pub struct AuthorityNames {
     /// The DNS names that have been added to the cluster CA's name constraints.
     pub added: Vec<String>,
-    /// Any of the responding member's hostnames that its certificate does not cover.
+    /// The hostnames of this member that are missing from its TLS certificate.
     pub lacking: Vec<String>,
 }

@@ -41,43 +41,43 @@ pub struct Cluster {
     /// The ID of the member that handled this request.
     pub member: u64,
     /// The member's operating mode: `quorum` (normal operation), `isolated` (serving clients
-    /// without a quorum), `silent` (not serving clients) or `sole` (the only voter after a
-    /// partner-down declaration).
+    /// without a quorum), `silent` (not serving clients) or `sole` (running on its own after the
+    /// other members were declared down).
     pub mode: MemberMode,
-    /// The reason why the member is not serving clients; null unless `mode` is `silent`.
+    /// The reason why the member is not serving clients. Set only if the `mode` field is `silent`.
     pub reason: Option<String>,
-    /// The number of seconds for which the member can continue to serve clients without a quorum;
-    /// null if the member is not isolated or there is no time limit.
+    /// How much longer the member can serve clients without a quorum, in seconds; null if its mode
+    /// is not `isolated` or there is no time limit.
     pub isolated_seconds_left: Option<u64>,
     /// True while the member is rebuilding its damaged files using data from the other members.
     #[serde(default)]
     pub rebuilding: bool,
-    /// When the hold-down caused by a damaged file ends, as a Unix timestamp; null if there is no
-    /// such hold-down. A member that has lost lease records does not assign the affected addresses
-    /// until this time.
+    /// If the member has lost lease records because of file corruption, it temporarily stops
+    /// assigning addresses that might be in use. This field is the end of that period, as a Unix
+    /// timestamp; null if no such period is in effect.
     #[serde(default)]
     pub keeps_back_until: Option<u64>,
     /// The leader's member ID; null if there is no leader.
     pub leader: Option<u64>,
     /// The current Raft election term.
     pub term: u64,
-    /// The index of the last entry in the replication log.
+    /// The index of the last entry in the Raft log.
     pub last_log_index: u64,
-    /// The index of the last committed entry in the replication log.
+    /// The index of the last committed entry in the Raft log.
     pub committed_index: u64,
-    /// The index of the last replication log entry that was applied to the lease database.
+    /// The index of the last Raft log entry that was applied to the lease database.
     pub applied_index: u64,
-    /// The index up to which the member's replication log is stored on disk and matches the
-    /// leader's log.
+    /// The index of the last Raft log entry that the member has stored on disk and that is known to
+    /// match the leader's log.
     pub settled_index: u64,
     /// The revision number of the active configuration.
     pub config_revision: u64,
-    /// The data format version that the cluster uses. The version is raised once all members
-    /// support a newer format.
+    /// The version of the format in which the cluster stores and replicates its data. The version
+    /// increases once all members support a newer format.
     pub version: u8,
-    /// True if leases, subnets and the configuration are returned in the legacy pre-release format
-    /// (data format 5). Requests with the `Prefer: return=minimal` header always receive the
-    /// current format.
+    /// True if the API returns leases, subnets and the configuration in the format used before
+    /// release 0.1.0, for compatibility with older scripts. Requests with the `Prefer:
+    /// return=minimal` header always receive the current format.
     #[serde(default)]
     pub legacy_output: bool,
     /// The number of addresses available to new clients, across all pools.
@@ -87,15 +87,16 @@ pub struct Cluster {
     pub conflicts: u64,
     /// All members of the cluster.
     pub members: Vec<Member>,
-    /// The servers that have been removed from the cluster and whose addresses are still in
-    /// hold-down.
+    /// The servers that have been removed from the cluster and whose addresses cannot be reassigned
+    /// yet.
     pub removed: Vec<Removed>,
-    /// The active hold-downs, including any that apply only to the responding member. Hold-downs on
-    /// individual addresses are not listed.
+    /// The active hold-downs (periods during which addresses are withheld from clients), including
+    /// any that apply only to the responding member. Hold-downs on individual addresses are not
+    /// listed.
     #[serde(default)]
     pub waits: Vec<Wait>,
-    /// The number of seconds for which a server's addresses would remain in hold-down if the server
-    /// were removed now.
+    /// How long a server's addresses would be withheld from clients if that server were removed
+    /// from the cluster now, in seconds.
     pub removal_wait_seconds: u64,
     /// A member ID that has never been used and can be assigned to a new member.
     pub next_id: u64,
@@ -103,7 +104,8 @@ pub struct Cluster {
     /// `POST /v1/cluster/rejoin` to add such a member to a cluster.
     #[serde(default)]
     pub needs_id: bool,
-    /// Details of each member's key and of the responding member's certificates.
+    /// Details of every member's public key, and of the certificates used by the member that
+    /// handled this request.
     pub certificates: Vec<Certificate>,
 }
 
@@ -139,53 +141,59 @@ pub struct Member {
     pub leader: bool,
     /// True if the member is a voter and therefore counts toward the quorum.
     pub voter: bool,
-    /// True if the member is reachable from the responding member.
+    /// True if this member is reachable from the member that handled the API request.
     pub contact: bool,
-    /// True if the responding member can connect to the listed member.
+    /// True if the member that handled this API request can connect to the member described by this
+    /// entry.
     pub hears: bool,
-    /// True if the listed member can connect to the responding member.
+    /// True if the member described by this entry can connect to the member that handled this API
+    /// request.
     pub heard: bool,
-    /// The number of seconds since a message was last received from the listed member. Null if no
-    /// message has been received since startup, or if the entry describes the responding member
-    /// itself.
+    /// The number of seconds since a message was last received from this member. Null if no message
+    /// has been received since startup, or if this is the member that handled the API request.
     pub heard_seconds_ago: Option<u64>,
-    /// The IDs of the reachable members that cannot connect to this member's peer address. This
-    /// member cannot become a voter while the list contains a voter.
+    /// The IDs of the members that are running but cannot connect to this member's peer address. If
+    /// any of them is a voter, this member cannot be promoted to voter.
     pub unreached_from: Vec<u64>,
-    /// The index up to which the member's replication log is stored on disk and matches the
-    /// leader's log.
+    /// The index of the last Raft log entry that the member has stored on disk and that is known to
+    /// match the leader's log.
     pub settled_index: u64,
     /// The member's replication lag in log entries; null if the responding member is not the
     /// leader.
     pub lag_entries: Option<u64>,
-    /// The clock skew between the listed member and the responding member, in seconds.
+    /// The clock skew between this member and the member that handled the API request, in seconds.
     pub clock_skew_seconds: Option<f64>,
     /// The round-trip time to the member, in seconds.
     pub round_trip_seconds: Option<f64>,
-    /// The rate at which the last large message from the listed member was received, in bits per
+    /// The throughput measured during the most recent slow transfer from this member, in bits per
     /// second; null if no slow transfer was detected in the last hour.
     pub slow_link_bits_per_second: Option<u64>,
     /// The number of free addresses that the server can assign.
     pub free_addresses: u64,
     /// The member's operating mode: `quorum` (normal operation), `isolated` (serving clients
-    /// without a quorum), `silent` (not serving clients) or `sole` (the only voter after a
-    /// partner-down declaration). Null if the member is unreachable.
+    /// without a quorum), `silent` (not serving clients) or `sole` (running on its own after the
+    /// other members were declared down). Null if the member is unreachable.
     pub mode: Option<MemberMode>,
-    /// The reason why the member is not serving clients; null unless `mode` is `silent`.
+    /// The reason why the member is not serving clients. Set only if the `mode` field is `silent`.
     pub reason: Option<String>,
-    /// The number of load-balancing buckets assigned to the server, out of 256.
+    /// The number of hash buckets assigned to the server. Clients are hashed into 256 buckets for
+    /// load balancing.
     pub buckets: u64,
-    /// The newest data format version that the member can read; null if the member is unreachable.
+    /// The newest version of the cluster's data format that the member's software supports; null if
+    /// the member is unreachable.
     pub reads_version: Option<u8>,
     /// The member's software version, such as 0.2.0; null if the member is unreachable.
     pub release: Option<String>,
-    /// The member's drain progress; null if no drain is in effect.
+    /// The progress made in draining the member for maintenance; null if the member is neither
+    /// draining nor drained.
     pub drain: Option<Drain>,
-    /// True if the member will be undrained automatically after it restarts; omitted otherwise.
+    /// True if the member is drained and will return to service automatically after its next
+    /// restart; omitted otherwise.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub drained_until_restart: bool,
-    /// The ID of the server that must restart before draining of this member resumes. Present only
-    /// while the drain is suspended.
+    /// If this drained member has temporarily returned to service because another server was shut
+    /// down, this field contains that server's ID. The member is drained again after that server
+    /// restarts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub drain_suspended_by: Option<u64>,
 }
@@ -234,19 +242,22 @@ impl From<Role> for MemberRole {
     }
 }
 
-/// The progress made in draining a server.
+/// The progress made in draining a server (moving its work to the other servers before
+/// maintenance).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Drain {
     /// True if the member can be stopped without affecting clients.
     pub done: bool,
     /// True if the member is still the leader.
     pub leads: bool,
-    /// The number of load-balancing buckets still assigned to the member.
+    /// The number of client hash buckets (used for load balancing) that are still assigned to the
+    /// server being drained.
     pub buckets: u64,
-    /// The number of free addresses that the member still owns.
+    /// The number of free addresses that the server being drained has not yet handed over to the
+    /// other servers.
     pub owned_addresses: u64,
-    /// The number of free addresses that the draining member has given up and that no other server
-    /// has taken over yet.
+    /// The number of free addresses that are being transferred from the draining server to the
+    /// other servers.
     pub moving_addresses: u64,
     /// The number of other servers that have not yet confirmed the transfer of addresses from the
     /// draining member.
@@ -270,19 +281,20 @@ pub struct Join {
 pub struct Joined {
     /// The current cluster status, as seen by the responding member.
     pub cluster: Cluster,
-    /// The result of transferring the member's leases to the cluster. Set only if the cluster
-    /// continued without this member after a partner-down declaration or a restore; in that case
-    /// the member transfers its leases instead of joining.
+    /// The result of transferring the member's leases to the cluster. Set only if the member had
+    /// been dropped from the cluster because partner-down was declared or a backup was restored. In
+    /// that case, the request transfers the member's leases but does not add the member to the
+    /// cluster.
     pub handed_over: Option<HandedOver>,
 }
 
 /// The result of transferring a former member's leases to the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HandedOver {
-    /// The number of lease records that the cluster accepted.
+    /// The number of lease records that the cluster accepted from the rejoining member.
     pub records: u64,
-    /// The number of transferred leases whose addresses the cluster had already assigned to other
-    /// clients.
+    /// The number of leases transferred from the rejoining member whose addresses the cluster had
+    /// already assigned to other clients.
     pub conflicts: u64,
 }
 
@@ -292,12 +304,13 @@ pub struct HandedOver {
 pub struct DrainRequest {
     /// The ID of the server to drain; null to drain the member that receives the request.
     pub member: Option<u64>,
-    /// If true, the server is undrained automatically once it has restarted and caught up with the
-    /// leader.
+    /// If true, the drained server returns to service automatically once it has restarted and
+    /// caught up with the leader.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub until_restart: bool,
-    /// If true, the server is drained even if it is the only server that a relay agent reaches, or
-    /// the only DHCPv4 or DHCPv6 server.
+    /// If true, the server is drained even if some clients would lose service. This can happen if a
+    /// relay agent forwards requests only to this server, or if no other server provides DHCPv4 or
+    /// DHCPv6.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub force: bool,
 }
@@ -325,7 +338,8 @@ pub struct NewAddress {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LegacyOutput {
-    /// True to enable the legacy output format for the whole cluster; false to disable it.
+    /// If true, all members return leases, subnets and the configuration in the format used before
+    /// release 0.1.0, for compatibility with older scripts. If false, they use the current format.
     pub enabled: bool,
 }
 

@@ -19,7 +19,7 @@ pub struct Config {
     pub entry: ConfigRevisionEntry,
     /// A tag that uniquely identifies this revision. The tag is also returned in the `ETag` header.
     pub tag: String,
-    /// The contents of network.toml, as the operator wrote them.
+    /// The contents of network.toml, with the original comments and formatting.
     pub source: String,
 }
 
@@ -38,7 +38,7 @@ pub struct ConfigRevisionEntry {
     pub revision: u64,
     /// The time of the change, as a Unix timestamp.
     pub changed: u64,
-    /// The token name and address of the API client that made the change.
+    /// The API client that made the change, identified by its token name and IP address.
     pub caller: String,
     /// The description supplied with the change; empty if none was supplied.
     pub message: String,
@@ -67,8 +67,8 @@ pub struct ConfigOutcome {
 /// The effect of a configuration change on clients with active leases.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ConfigEffect {
-    /// The number of leases that the change revokes because the address is no longer in a pool or
-    /// no longer reserved for the client.
+    /// The number of leases that are revoked because their addresses are no longer in a pool or are
+    /// no longer reserved for their clients.
     pub leases_ended: u64,
     /// The number of leases that will not be renewed because their addresses are now reserved for
     /// other clients.
@@ -82,9 +82,8 @@ pub struct ConfigEffect {
     /// the `subnet` field contains the pool's prefix.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pools6: Vec<PoolEffect>,
-    /// If new IPv6 pools or reservations overlap existing leases that have a different prefix
-    /// length, this is the number of seconds until the last of those leases expires. Omitted if
-    /// there is no overlap.
+    /// The number of seconds until the new IPv6 pools and reservations are fully usable. Present
+    /// only if they overlap existing leases of a different prefix length, which must expire first.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub prefixes_wait_seconds: Option<u32>,
 }
@@ -98,7 +97,7 @@ pub struct PoolEffect {
     pub subnet: String,
     /// The pool's address range; null if the entry covers reserved addresses outside any pool.
     pub pool: Option<String>,
-    /// The number of leases in the pool that the configuration change revokes.
+    /// The number of leases in the pool that are revoked by the configuration change.
     pub leases_ended: u64,
     /// The number of leases in the pool that will not be renewed after the configuration change.
     pub leases_not_renewed: u64,

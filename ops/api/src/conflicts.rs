@@ -23,8 +23,8 @@ pub struct Conflicts {
     pub total: u64,
 }
 
-/// An address that was assigned to two clients. The lease committed to the database remains valid,
-/// and the duplicate lease is rejected.
+/// An address that was assigned to two clients. The lease that was already in the database remains
+/// valid, and the duplicate lease is rejected.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Conflict {
     /// The IPv4 address that was assigned to two clients.
@@ -34,13 +34,15 @@ pub struct Conflict {
     pub vpn: Option<String>,
     /// The time at which the conflict was detected, as a Unix timestamp.
     pub found: u64,
-    /// The index of the replication log entry at which the conflict was detected.
+    /// The index of the Raft log entry at which the conflict was detected.
     pub log_index: u64,
     /// The ID of the member that granted the duplicate lease.
     pub member: u64,
-    /// The member's replication session number at the time it granted the duplicate lease.
+    /// For diagnostics, the session number of the member that granted the duplicate lease. A member
+    /// starts a new session whenever it restarts or loses quorum.
     pub session: u64,
-    /// The sequence number of the duplicate lease in the journal of the member that granted it.
+    /// For diagnostics, the position of the duplicate lease in the granting member's journal (its
+    /// local record of leases granted without a quorum).
     pub sequence: u64,
     /// The client identifier in the duplicate lease, in hexadecimal; null if the client did not
     /// send one.

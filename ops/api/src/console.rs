@@ -52,18 +52,17 @@ pub struct ReplyInterval {
     pub refused: u64,
     /// The number of requests that went unanswered because no address was available for the client.
     pub unserved: u64,
-    /// The 99th percentile of the reply latency in seconds, as an upper bound; null if no replies
-    /// were sent.
+    /// An upper bound on the 99th-percentile reply latency, in seconds; null if no replies were
+    /// sent.
     pub reply_seconds: Option<f64>,
 }
 
 /// The response to `GET /v1/pools`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PoolTrendPage {
-    /// The pools, ordered by time to exhaustion.
+    /// The pools, starting with the one that is expected to run out of addresses first.
     pub items: Vec<PoolTrend>,
-    /// Always null, because the results are not paginated. Use the `limit` parameter to control how
-    /// many pools are returned.
+    /// Always null, because the results are not paginated.
     pub next: Option<String>,
     /// The total number of pools that match the `search` parameter.
     pub total: u64,

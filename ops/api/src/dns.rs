@@ -52,9 +52,11 @@ macro_rules! shapes {
             pub vpn: Option<String>,
             /// The DNS name to register for the address; null if no name is to be registered.
             pub name: Option<String>,
-            /// True if a forward (A or AAAA) record is to be registered for the name.
+            /// True if the server is responsible for registering a forward (A or AAAA) record for
+            /// the name.
             pub forward: bool,
-            /// True if a reverse (PTR) record is to be registered for the address.
+            /// True if the server is responsible for registering a reverse (PTR) record for the
+            /// address.
             pub reverse: bool,
             /// The TTL of the DNS records, in seconds; null if no name is to be registered.
             pub ttl: Option<u32>,
@@ -65,8 +67,8 @@ macro_rules! shapes {
             /// The result of the last DNS update attempt: `done`, `conflict`, `no_zone` or
             /// `denied`; null if no update has been attempted yet.
             pub result: Option<String>,
-            /// When the next DNS update will be attempted, as a Unix timestamp; null if the update
-            /// is already due or no update is pending.
+            /// When the next DNS update will be attempted, as a Unix timestamp. Null if no update
+            /// is pending or if the update can be sent immediately.
             pub retry: Option<u64>,
         }
 

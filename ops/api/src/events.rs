@@ -32,9 +32,10 @@ pub struct EventEntry {
     /// The IPv6 address lease or prefix lease that the event refers to.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lease6: Option<HeldLease6>,
-    /// The reason why the lease ended: `released`, `expired`, `declined`, `reset` (revoked by an
-    /// operator, a configuration change or a partner-down declaration) or `moved` (transferred to
-    /// another subscriber line, or to another client that matches the same host reservation).
+    /// The reason why the lease ended: `released`, `expired`, `declined`, `reset` or `moved`.
+    /// `reset` means that the lease was revoked, either manually or as a result of changing the
+    /// configuration or declaring partner-down. `moved` means that the address passed to another
+    /// subscriber line or to another client that matches the same host reservation.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
     /// The name of the host reservation that was changed or removed.

@@ -17,8 +17,8 @@ pub struct History {
     pub items: Vec<HeldLease>,
     /// The cursor to pass as the `after` parameter to fetch the next page; null on the last page.
     pub next: Option<String>,
-    /// The time from which the lease history is complete, as a Unix timestamp. Leases that ended
-    /// earlier may be missing.
+    /// The start of the period for which the lease history is complete, as a Unix timestamp. Leases
+    /// that ended before this time may be missing.
     pub complete_since: u64,
 }
 
@@ -32,8 +32,8 @@ pub struct HeldLease {
     pub vpn: Option<String>,
     /// When the lease was first granted, as a Unix timestamp.
     pub begin: u64,
-    /// The time until which the client was entitled to use the address, as a Unix timestamp; null
-    /// if the lease is still active.
+    /// When the client's right to use the address ended, as a Unix timestamp; null if the lease is
+    /// still active.
     pub end: Option<u64>,
     /// The client's MAC address.
     pub mac: String,
@@ -42,8 +42,8 @@ pub struct HeldLease {
     /// The hostname sent by the client; null if the client did not send one. Bytes other than
     /// printable ASCII characters are escaped.
     pub hostname: Option<String>,
-    /// The client's hostname, formatted for display. If the name is valid UTF-8, only control
-    /// characters are escaped.
+    /// The client's hostname, formatted for display. Unlike `hostname`, this field preserves
+    /// non-ASCII characters if the name is valid UTF-8. Control characters are still escaped.
     #[serde(default)]
     pub hostname_text: Option<String>,
     /// The relay agent's address (giaddr); null if the client was directly attached.

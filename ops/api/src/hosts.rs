@@ -62,7 +62,8 @@ pub struct HostOutcome {
     pub warnings: Vec<String>,
 }
 
-/// A reserved IPv6 address or prefix that overlaps a lease that may still be in use.
+/// A reserved IPv6 address or prefix that cannot be assigned yet because a client may still be
+/// using an overlapping lease.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct OccupiedLease6 {
     /// The name of the host reservation that is blocked by an overlapping lease.
@@ -78,7 +79,7 @@ pub struct OccupiedLease6 {
     pub detail: String,
 }
 
-/// A reserved address that is leased to, or may still be in use by, a different client.
+/// A reserved address that cannot be assigned yet because a different client may still be using it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct OccupiedAddress {
     /// The name of the host for which the address is reserved.
@@ -114,7 +115,7 @@ pub struct HostRevisionEntry {
     pub replaced: Option<u64>,
     /// The time of the change, as a Unix timestamp.
     pub changed: u64,
-    /// The token name and address of the API client that made the change.
+    /// The API client that made the change, identified by its token name and IP address.
     pub caller: String,
     /// The reason given for the change; empty if no reason was given.
     pub message: String,

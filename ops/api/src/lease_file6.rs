@@ -42,8 +42,9 @@ pub struct LeaseRecord6 {
     /// The time of the client's last transaction, as a Unix timestamp.
     #[serde(default)]
     pub cltt: Option<u64>,
-    /// The relay path in hexadecimal: the relay agent's source address and port, followed by its
-    /// Relay-forward message with the encapsulated client message removed.
+    /// The information needed to reach the client through its relay agent, in hexadecimal. The
+    /// value consists of the relay agent's source address and port, followed by the Relay-forward
+    /// message without the encapsulated client message.
     #[serde(default)]
     pub relay_path: Option<String>,
     /// The lease state: `active` or `declined`. The default is `active`.
@@ -133,8 +134,8 @@ fn duid(text: &str) -> Result<Vec<u8>, String> {
 
 fn relay_path(text: &str) -> Result<RelayPath, String> {
     RelayPath::from_octets(&value::hex(text)?).ok_or_else(|| {
-        "expected an address and port followed by a Relay-forward message; leave this field empty \
-         if the relay path is unknown"
+        "expected the relay agent's address and port followed by a Relay-forward message, all in \
+         hexadecimal; leave this field empty if you do not have this information"
             .to_owned()
     })
 }
@@ -151,7 +152,7 @@ pub struct LeaseImport6 {
 /// An IPv6 lease that was not imported.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LeftOut6 {
-    /// The address or prefix, as specified in the request.
+    /// The address or prefix of the lease that was not imported, as it appeared in the request.
     pub prefix: String,
     /// The VPN (VRF) of the lease that was not imported.
     pub vpn: Option<String>,

@@ -22,7 +22,7 @@ pub struct Lease {
     #[schema(value_type = String, format = Ipv4)]
     pub ip: Ipv4Addr,
     /// The VPN (VRF) name, as defined in network.toml; null for the global address space. If the
-    /// name is unknown, the value is `%` followed by the VPN's number.
+    /// VPN's name is not known, an internal ID such as `%00000003` is returned instead.
     pub vpn: Option<String>,
     /// The lease state: `active`, `expired`, `released`, `declined`, `reset` (revoked) or `free`.
     pub state: LeaseState,
@@ -33,8 +33,8 @@ pub struct Lease {
     /// The hostname sent by the client; null if the client did not send one. Bytes other than
     /// printable ASCII characters are escaped.
     pub hostname: Option<String>,
-    /// The client's hostname, formatted for display. If the name is valid UTF-8, only control
-    /// characters are escaped.
+    /// The client's hostname, formatted for display. Unlike `hostname`, this field preserves
+    /// non-ASCII characters if the name is valid UTF-8. Control characters are still escaped.
     #[serde(default)]
     pub hostname_text: Option<String>,
     /// When the lease expires, as a Unix timestamp; null if it never expires.
@@ -65,7 +65,8 @@ pub struct Lease {
     pub member: u64,
     /// The subnet that contains the address; null if there is none.
     pub subnet: Option<String>,
-    /// The hold-down that prevents the address from being reassigned; omitted if there is none.
+    /// Details of why the address cannot be reassigned yet; omitted if the address is not being
+    /// withheld.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wait: Option<Wait>,
 }

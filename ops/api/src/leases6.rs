@@ -56,8 +56,8 @@ pub struct Assignment6 {
     /// The hostname sent by the client; null if the client did not send one. Bytes other than
     /// printable ASCII characters are escaped.
     pub hostname: Option<String>,
-    /// The client's hostname, formatted for display. If the name is valid UTF-8, only control
-    /// characters are escaped.
+    /// The client's hostname, formatted for display. Unlike `hostname`, this field preserves
+    /// non-ASCII characters if the name is valid UTF-8. Control characters are still escaped.
     pub hostname_text: Option<String>,
     /// The link-address supplied by the relay agent; null if none was supplied.
     #[schema(value_type = Option<String>, format = Ipv6)]
@@ -132,8 +132,8 @@ pub struct Lease6 {
     pub assignment: Assignment6,
     /// The lease state: `active`, `expired`, `released`, `declined`, `reset` (revoked) or `free`.
     pub state: LeaseState,
-    /// When the valid lifetime expires, as a Unix timestamp. If the lease has already ended, this
-    /// is the time until which the address or prefix is withheld from other clients.
+    /// When the valid lifetime expires, as a Unix timestamp. For a lease that has already ended,
+    /// this field indicates when the address or prefix can be assigned to another client.
     pub expires: u64,
     /// The end of the preferred lifetime, as a Unix timestamp.
     pub preferred_until: u64,
@@ -143,8 +143,9 @@ pub struct Lease6 {
     pub cltt: u64,
     /// The remaining lease time, in seconds; 0 if the lease has ended.
     pub remaining: u64,
-    /// The relay path of the client's last message, in hexadecimal: the source address and port,
-    /// followed by the Relay-forward encapsulation. Null if the path is unknown.
+    /// The relay information from the client's last message, in hexadecimal; null if it is unknown.
+    /// The value consists of the message's source address and port, followed by its Relay-forward
+    /// headers and options.
     pub relay_path: Option<String>,
     /// True if the client accepts Reconfigure messages.
     pub accepts_reconfigure: bool,
@@ -155,8 +156,8 @@ pub struct Lease6 {
     /// The name of the pool that contains the delegated prefix; null if the lease is not in a
     /// prefix pool.
     pub prefix_pool: Option<String>,
-    /// The hold-down that prevents the address or prefix from being reassigned; omitted if there is
-    /// none.
+    /// Details of why the address or prefix cannot be reassigned yet; omitted if it is not being
+    /// withheld.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wait: Option<Wait>,
 }
@@ -215,9 +216,9 @@ pub struct Lease6Page {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Vacate6 {
-    /// The current value of the lease's `duid` field.
+    /// The client's DUID, copied from the lease that is to be released.
     pub duid: String,
-    /// The current value of the lease's `cltt` field.
+    /// The time of the client's last transaction, copied from the lease that is to be released.
     pub cltt: u64,
 }
 
@@ -228,8 +229,8 @@ pub struct History6 {
     pub items: Vec<HeldLease6>,
     /// The cursor to pass as the `after` parameter to fetch the next page; null on the last page.
     pub next: Option<String>,
-    /// The time from which the lease history is complete, as a Unix timestamp. Leases that ended
-    /// earlier may be missing.
+    /// The start of the period for which the lease history is complete, as a Unix timestamp. Leases
+    /// that ended before this time may be missing.
     pub complete_since: u64,
 }
 
@@ -241,8 +242,8 @@ pub struct HeldLease6 {
     pub assignment: Assignment6,
     /// When the lease was first granted, as a Unix timestamp.
     pub begin: u64,
-    /// The time until which the client was entitled to use the address, as a Unix timestamp; null
-    /// if the lease is still active.
+    /// When the client's right to use the address ended, as a Unix timestamp; null if the lease is
+    /// still active.
     pub end: Option<u64>,
     /// The ID of the member that last granted or renewed the lease.
     pub member: u64,
@@ -285,7 +286,7 @@ pub struct Conflict6 {
     pub assignment: Assignment6,
     /// The time at which the conflict was detected, as a Unix timestamp.
     pub found: u64,
-    /// The index of the replication log entry at which the conflict was detected.
+    /// The index of the Raft log entry at which the conflict was detected.
     pub log_index: u64,
     /// The ID of the member that granted the duplicate lease.
     pub member: u64,
@@ -294,7 +295,7 @@ pub struct Conflict6 {
     /// The time of the client's last transaction, as a Unix timestamp.
     pub cltt: u64,
     /// The lease that was already in the database when the conflict was detected; null if there was
-    /// none. Use `GET /v1/history6` to look up that lease's DUID and subscriber line.
+    /// none. Use `GET /v1/history6` to identify the client that held this lease.
     pub standing: Option<CommittedBinding6>,
 }
 

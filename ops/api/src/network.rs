@@ -58,7 +58,8 @@ pub struct HostSyncOutcome {
     pub changed: Vec<String>,
     /// The names of the host reservations that were removed.
     pub removed: Vec<String>,
-    /// In a dry run, the reasons why the actual request would be rejected.
+    /// For a dry run, the problems that would cause the request to be rejected if it were submitted
+    /// without the dry-run option.
     pub warnings: Vec<String>,
 }
 

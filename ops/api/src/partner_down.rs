@@ -10,25 +10,26 @@ pub const PARTNER_DOWN_PATH: &str = "/v1/cluster/partner-down";
 /// `/v1/cluster/partner-down`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PartnerDownCase {
-    /// The cluster's epoch after partner-down is declared. The epoch is a counter that increases
-    /// with each partner-down declaration or restore from a backup.
+    /// The generation number that the cluster will have after partner-down is declared. This number
+    /// increases each time partner-down is declared or the cluster is restored from a backup.
     pub epoch: u64,
-    /// The members that the partner-down declaration marks as down.
+    /// The members that are treated as down once partner-down is declared.
     pub others: Vec<UnreachableMember>,
-    /// True if this member may be missing leases. In a cluster with more than two members, the
-    /// other members can form a quorum and grant leases without this member.
+    /// True if leases may be missing from this member's database. This is possible in a cluster of
+    /// three or more members, because the other members may have formed a quorum and granted leases
+    /// without this member.
     pub lossy: bool,
-    /// True if the member has exceeded its time limit for serving without a quorum.
+    /// True if the member has been without a quorum for so long that it is no longer allowed to
+    /// serve clients.
     pub authority_over: bool,
-    /// The number of replication log entries by which this member is known to lag behind the other
-    /// members.
+    /// The number of Raft log entries that this member is known to be missing.
     pub entries_behind: u64,
-    /// The length of the hold-down that follows the partner-down declaration, in seconds. The
-    /// hold-down covers the other members' free addresses and any leases that those members may
-    /// have renewed.
+    /// The number of seconds that this member waits, after partner-down is declared, before it
+    /// reassigns addresses that the other members may have leased to clients.
     pub wait_seconds: u64,
-    /// The length of the hold-down for IPv6 addresses and prefixes, in seconds. Present only if it
-    /// is longer than the IPv4 hold-down.
+    /// The number of seconds that this member waits, after partner-down is declared, before it
+    /// reassigns IPv6 addresses and prefixes that the other members may have leased to clients.
+    /// Present only if the value is greater than `wait_seconds`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ipv6_wait_seconds: Option<u64>,
 }
@@ -62,16 +63,20 @@ impl PartnerDownCase {
     }
 }
 
-/// The request body for `POST /v1/cluster/partner-down`. To confirm that you accept the
-/// consequences, copy the values returned by a `GET` request to the same path.
+/// The request body for `POST /v1/cluster/partner-down`. First send a `GET` request to the same
+/// path to review the consequences, then copy the returned values into this body to confirm that
+/// you accept them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PartnerDown {
-    /// The `epoch` value returned by `GET /v1/cluster/partner-down`.
+    /// The cluster's next generation number. Copy this value from the response to `GET
+    /// /v1/cluster/partner-down`.
     pub epoch: u64,
-    /// The `lossy` value returned by `GET /v1/cluster/partner-down`.
+    /// Whether leases may be missing from this member's database. Copy this value from the response
+    /// to `GET /v1/cluster/partner-down`.
     pub lossy: bool,
-    /// The `entries_behind` value returned by `GET /v1/cluster/partner-down`.
+    /// The number of Raft log entries that this member is known to be missing. Copy this value from
+    /// the response to `GET /v1/cluster/partner-down`.
     pub entries_behind: u64,
     /// If true, the member renews the leases in its database even if it has exceeded the time limit
     /// for serving clients without a quorum. The default is false.

@@ -10,7 +10,7 @@ pub const REDUNDANCY_PATH: &str = "/v1/cluster/redundancy";
 /// The relay agents, and the servers that they reach.
 pub const RELAYS_PATH: &str = "/v1/cluster/relays";
 
-/// Whether clients would still be served if any one member stopped.
+/// A report on whether the DHCP service would continue if any one member stopped.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Redundancy {
     /// True if any one member can be stopped without interrupting service.
@@ -21,7 +21,7 @@ pub struct Redundancy {
     pub ipv4: bool,
     /// True if the configuration has IPv6 subnets.
     pub ipv6: bool,
-    /// The result of the redundancy check for each member.
+    /// For each member, the impact that stopping it would have.
     pub members: Vec<StopCheck>,
 }
 
@@ -34,13 +34,14 @@ pub struct StopCheck {
     pub name: String,
     /// True if the member can be stopped safely.
     pub can_stop: bool,
-    /// The reasons not to stop the member.
+    /// The reasons why it is unsafe to stop the member.
     pub obstacles: Vec<Obstacle>,
-    /// Side effects of stopping the member that would not interrupt service to clients.
+    /// Other effects that stopping the member would have. These effects do not interrupt service to
+    /// clients.
     pub notes: Vec<String>,
 }
 
-/// A reason not to stop a member.
+/// A reason why it is unsafe to stop a member.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Obstacle {
     /// The type of problem that makes it unsafe to stop the member.
@@ -94,15 +95,16 @@ pub struct RelayAgent {
     pub vpn: Option<String>,
     /// True if the entry describes a directly attached link rather than a relay agent.
     pub direct: bool,
-    /// Whether failover is available to the clients of this relay agent or link.
+    /// Whether requests from this relay agent or link reach at least two servers, as required for
+    /// failover.
     pub coverage: RelayCoverage,
     /// The names of the servers that receive requests from this relay agent or link.
     pub reaches: Vec<String>,
-    /// The servers that were running but did not receive the most recent requests from this relay
-    /// agent or link.
+    /// The servers that did not receive the most recent requests from this relay agent or link,
+    /// even though they were running at the time.
     pub misses: Vec<String>,
-    /// The servers that receive requests from this relay agent or link but whose offers are not
-    /// being accepted by any client.
+    /// The servers whose replies appear to be getting lost: they receive requests from this relay
+    /// agent or link, but no client accepts their offers.
     pub replies_lost: Vec<String>,
     /// The time of the last client request, as a Unix timestamp.
     pub last_client: u64,

@@ -26,13 +26,13 @@ pub struct Rejoin {
 /// The response to `POST /v1/cluster/rejoin`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RejoinStep {
-    /// True if the member has joined the cluster. If false, the member is restarting; repeat the
-    /// request once the member is running with its new ID.
+    /// True if the member has joined the cluster. False if the member must first restart with its
+    /// new ID, which it does automatically; repeat the request after the restart.
     pub joined: bool,
     /// The ID that the member will use from now on.
     pub member: u64,
-    /// The directory containing the data that the member stored under its previous ID; null if this
-    /// request did not change the ID.
+    /// The directory that contains the member's data from before it was given a new ID; null if
+    /// this request did not change the member's ID.
     pub old_data: Option<String>,
     /// The result of transferring the leases that the member granted under its previous ID. Set
     /// only if this request performed the transfer.

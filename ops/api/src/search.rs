@@ -39,7 +39,8 @@ pub struct FoundLease {
     pub maker: Option<String>,
     /// The vendor class (option 60); null if the client did not send one.
     pub vendor_class: Option<String>,
-    /// True if the address is reserved, either by a host reservation or in network.toml.
+    /// True if the address is reserved for a client, whether the reservation is stored in the host
+    /// database or in network.toml.
     pub reserved: bool,
     /// The name of the host that the address is reserved for; null if there is none.
     pub host: Option<String>,
@@ -93,25 +94,24 @@ pub struct FoundSubnet {
     /// enough data yet.
     pub growth: Option<i64>,
     /// Hourly counts of free addresses over the last 24 hours, oldest first. Populated only if the
-    /// request includes the `prefix` parameter.
+    /// request selects a subnet with the `prefix` query parameter.
     pub day: Vec<u64>,
 }
 
 /// The response to `GET /v1/address-map`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AddressCellPage {
-    /// The cells of the address map, sorted by address. Each cell is a block of consecutive
-    /// addresses.
+    /// The usage counts for each block of consecutive addresses, sorted by address.
     pub items: Vec<AddressCell>,
     /// Always null, because the results are not paginated.
     pub next: Option<String>,
-    /// The number of addresses in each cell of the address map: 1 if the map covers a /22 or a
-    /// smaller range, and at least 256 otherwise.
+    /// The number of addresses in each returned block. The value is 1 if the requested range
+    /// contains up to 1,024 addresses (a /22), and at least 256 for larger ranges.
     pub cell_size: u64,
 }
 
-/// Address counts by state for one block of consecutive addresses in the address map. Each address
-/// is counted once.
+/// A block of consecutive addresses, with the number of addresses in each state. Each address is
+/// counted in exactly one state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AddressCell {
     /// The first address in the block.
@@ -123,7 +123,8 @@ pub struct AddressCell {
     pub reserved_leased: u64,
     /// The number of reserved addresses without an active lease.
     pub reserved: u64,
-    /// The number of quarantined (declined) addresses.
+    /// The number of addresses that are quarantined because they were found to be in use by another
+    /// device.
     pub declined: u64,
     /// The number of addresses that are no longer leased but cannot be reassigned yet.
     pub ended: u64,

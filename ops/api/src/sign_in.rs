@@ -16,7 +16,7 @@ pub const SIGN_IN_OIDC_PATH: &str = "/sign-in/oidc";
 pub struct SignedInUser {
     /// The name of the responding member.
     pub member: String,
-    /// True if the member serves clients.
+    /// True if the member that hosts this console serves DHCP clients.
     pub serves: bool,
     /// The name of the signed-in user, or of the token used to sign in; null if no one is signed
     /// in.
@@ -29,21 +29,22 @@ pub struct SignedInUser {
     pub label: Option<String>,
     /// When the session expires, as a Unix timestamp.
     pub until: Option<u64>,
-    /// The console URL to use for single sign-on, if an OpenID Connect provider is configured on
-    /// this member.
+    /// The URL at which to open the console in order to use single sign-on. Set only if an OpenID
+    /// Connect provider is configured on this member.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub single_sign_on: Option<String>,
 }
 
-/// A single-use sign-in link. To use it, open `/#link?secret=…` on the member's admin port.
+/// A single-use link for signing in to the web console. To sign in, browse to the member's admin
+/// port and open the path `/#link?secret=<secret>`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SignInLink {
     /// The secret to include in the sign-in link (64 hexadecimal digits).
     pub secret: String,
     /// The number of seconds for which the sign-in link is valid.
     pub seconds: u64,
-    /// The URL at which other machines can reach the console. Set only if the admin port is bound
-    /// to all local addresses.
+    /// The URL at which other machines can reach the web console. Set only if the admin API listens
+    /// on a wildcard address, such as 0.0.0.0.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub url: Option<String>,
 }

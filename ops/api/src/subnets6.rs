@@ -42,7 +42,7 @@ pub struct PrefixPool {
     pub subnets: Vec<String>,
     /// The pool's utilization, counted in delegated prefixes.
     pub usage: Pool,
-    /// The number of prefixes that cannot be delegated yet because they overlap a lease with a
-    /// different prefix length.
+    /// The number of prefixes that cannot be delegated yet because they overlap an existing
+    /// delegation of a different length.
     pub waiting: u64,
 }

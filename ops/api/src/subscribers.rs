@@ -10,7 +10,7 @@ use utoipa::ToSchema;
 /// Both families of one device or line.
 pub const SUBSCRIBERS_PATH: &str = "/v1/subscribers";
 
-/// The host reservations, leases and lease history for one device or subscriber line.
+/// The host reservations, leases and lease history for one device or subscriber access line.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Subscriber {
     /// The host reservations that match any of the subscriber's identifiers or addresses.
@@ -25,8 +25,8 @@ pub struct Subscriber {
     pub history: Vec<HeldLease>,
     /// The subscriber's past IPv6 leases, newest first.
     pub history6: Vec<HeldLease6>,
-    /// The time from which the lease history is complete, as a Unix timestamp. Leases that ended
-    /// earlier may be missing.
+    /// The start of the period for which the lease history is complete, as a Unix timestamp. Leases
+    /// that ended before this time may be missing.
     pub complete_since: u64,
     /// True if any list in the response was truncated to 100 records. Use the lease and history
     /// endpoints to retrieve the complete lists.

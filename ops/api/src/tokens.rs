@@ -111,8 +111,9 @@ pub struct NewToken {
     /// The token's lifetime in seconds. If omitted, the token never expires.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lifetime_seconds: Option<u32>,
-    /// If set, the token can make changes only in subnets that have this label, including the host
-    /// reservations and leases in those subnets. Valid only for the `operate` and `network` roles.
+    /// If set, the token can modify only the subnets that have this label, and the host
+    /// reservations and leases in those subnets. A label can be set only on tokens with the
+    /// `operate` or `network` role.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub label: Option<String>,
     /// The secret to use for the token, for example a value from a secrets manager. It must consist
@@ -131,8 +132,8 @@ pub struct TokenSecret {
     /// True if a token with the same name and secret already existed; omitted otherwise.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub existed: bool,
-    /// Where the token is valid: `cluster` (on all members) or, if the token could not be stored in
-    /// the cluster database, `member` (on this member only).
+    /// Where the token is valid: `cluster` (on all members) or `member` (on this member only). The
+    /// value is `member` if the token could not be stored in the cluster database.
     #[serde(default)]
     pub scope: TokenScope,
     /// A human-readable warning about the new token, if any.
@@ -165,9 +166,9 @@ pub struct TokenEntry {
     pub member: Option<u64>,
     /// When the token expires, as a Unix timestamp; null if it never expires.
     pub expires: Option<u64>,
-    /// When the token was last used, as a Unix timestamp. Requests to other members can take a
-    /// minute to be reflected in this value. For a token stored in a file, the value is reset when
-    /// the member restarts.
+    /// When the token was last used, as a Unix timestamp. If the token was used on another member,
+    /// this value can take a minute to update. For tokens stored in a local file, the value is
+    /// reset when the member restarts.
     pub last_used: Option<u64>,
     /// If set, the token can make changes only in subnets that have this label. Null if there is no
     /// such restriction.
@@ -178,10 +179,10 @@ pub struct TokenEntry {
 /// The result of moving tokens from the members' token files into the cluster database.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Adoption {
-    /// The tokens that were moved into the cluster database or, in a dry run, the tokens that would
-    /// be moved.
+    /// The API tokens that were moved from the members' token files into the cluster database. For
+    /// a dry run, this field lists the tokens that would be moved.
     pub adopted: Vec<TokenEntry>,
-    /// Human-readable messages about tokens that were left in a token file and about members that
-    /// did not respond.
+    /// Human-readable messages that identify any API tokens that were not moved into the cluster
+    /// database, and any members that did not respond.
     pub left: Vec<String>,
 }

@@ -47,8 +47,8 @@ pub struct ServiceProblem {
     /// The VPN (VRF) that contains the affected subnet; omitted for the global address space.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub vpn: Option<String>,
-    /// The cause of the problem, if available: either a reason code as shown by `leasehold why`, or
-    /// the reason why the member is not serving clients.
+    /// A code for the cause of the problem, if known. The code explains either why client requests
+    /// are failing (as in `leasehold why`) or why a member is not serving clients.
     pub reason: Option<String>,
     /// A one-line summary of the problem.
     pub title: String,
@@ -56,7 +56,7 @@ pub struct ServiceProblem {
     pub detail: String,
     /// The recommended action.
     pub advice: String,
-    /// The time at which the problem will become more serious unless it is fixed, as a Unix
+    /// The time by which the problem must be fixed to keep it from becoming more serious, as a Unix
     /// timestamp.
     pub deadline: Option<u64>,
     /// When the problem will clear automatically, as a Unix timestamp.

@@ -27,27 +27,29 @@ pub const RESUME_COMMAND: &str = "leasehold cluster resume";
 /// duplicate assignments.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Wait {
-    /// The cause of the hold-down.
+    /// The reason why the addresses are being withheld from clients.
     pub kind: WaitKind,
-    /// A human-readable description of the addresses that the hold-down covers.
+    /// A human-readable description of the addresses that are being withheld from clients.
     pub scope: String,
-    /// The IPv4 address in hold-down. Set only if the hold-down covers a single IPv4 address; null
-    /// otherwise.
+    /// The IPv4 address that is being withheld from clients; null if this entry covers multiple
+    /// addresses or applies to IPv6.
     #[schema(value_type = Option<String>, format = Ipv4)]
     pub ip: Option<Ipv4Addr>,
-    /// The IPv6 address or prefix in hold-down. Present only if the hold-down covers a single IPv6
-    /// address or prefix.
+    /// The IPv6 address or prefix that is being withheld from clients. Present only if this entry
+    /// covers a single IPv6 address or prefix.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub prefix: Option<String>,
     /// The VPN (VRF) name, as defined in network.toml; null for the global address space.
     pub vpn: Option<String>,
     /// The ID of the affected server, if any.
     pub member: Option<u64>,
-    /// When the hold-down ends, as a Unix timestamp; null if it does not end automatically.
+    /// When the withheld addresses will become available again, as a Unix timestamp; null if there
+    /// is no fixed end time.
     pub until: Option<u64>,
-    /// The command that ends the hold-down early.
+    /// The command that an operator can run to make the withheld addresses available early.
     pub command: String,
-    /// The condition that the operator must confirm before ending the hold-down early.
+    /// The condition that the operator must confirm before making the withheld addresses available
+    /// early, for example that a failed server is powered off.
     pub statement: String,
 }
 
@@ -86,7 +88,7 @@ impl Wait {
                 (WaitKind::LostServer, Some(id.0), scope, format!("{name} is powered off"))
             }
             _ => {
-                let scope = "addresses that may have leases unknown to this cluster".to_owned();
+                let scope = "addresses that former members may have leased to clients".to_owned();
                 (WaitKind::UnseenLeases, None, scope, "the former members are powered off".into())
             }
         };
@@ -110,7 +112,7 @@ impl Wait {
             until: unseen_until(globals, true)?,
         };
         let scope =
-            "IPv6 addresses and prefixes that may have leases unknown to this cluster".to_owned();
+            "IPv6 addresses and prefixes that former members may have leased to clients".to_owned();
         Some(Wait { kind: WaitKind::UnseenLeases6, scope, ..Wait::of_cluster(wait, globals) })
     }
 
@@ -147,7 +149,7 @@ impl Wait {
                 };
             }
             ledger::WaitKind::EndedLease if ipv6.is_some() && is_hold => {
-                (WaitKind::Hold, " --now", "the subscriber line no longer needs the same prefix")
+                (WaitKind::Hold, " --now", "the subscriber no longer needs to keep this prefix")
             }
             ledger::WaitKind::EndedLease => {
                 (WaitKind::EndedLease, " --now", "the device no longer uses the address")
@@ -178,11 +180,12 @@ fn wall_seconds(moment: Timestamp, globals: &Globals) -> Option<u64> {
     (moment != Timestamp::NEVER).then(|| globals.log_time.to_wall(moment).seconds())
 }
 
-/// One page of hold-downs. Hold-downs that cover multiple addresses are listed first, followed by
-/// hold-downs on individual addresses.
+/// One page of hold-downs (periods during which addresses are withheld from clients). Entries that
+/// cover multiple addresses are listed before entries for individual addresses.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct WaitPage {
-    /// The hold-downs on this page.
+    /// The entries on this page. Each entry describes addresses that are temporarily withheld from
+    /// clients.
     pub items: Vec<Wait>,
     /// The cursor to pass as the `after` parameter to fetch the next page; null on the last page.
     pub next: Option<String>,
@@ -192,8 +195,9 @@ pub struct WaitPage {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Resume {
-    /// The `applied_index` value from the `GET /v1/cluster` response that listed the hold-downs you
-    /// want to end. Hold-downs that began after that response remain in effect.
+    /// The `applied_index` value from a recent `GET /v1/cluster` response. The request ends only
+    /// the hold-downs (periods during which addresses are withheld from clients) that had begun by
+    /// the time of that response.
     pub applied_index: u64,
 }
 
@@ -202,12 +206,12 @@ pub struct Resume {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Vacate {
-    /// The current value of the lease's `mac` field.
+    /// The client's MAC address, copied from the lease that is to be released.
     pub mac: String,
-    /// The current value of the lease's `client_id` field.
+    /// The client identifier, copied from the lease that is to be released.
     #[serde(default)]
     #[serde(alias = "client-id")]
     pub client_id: Option<String>,
-    /// The current value of the lease's `cltt` field.
+    /// The time of the client's last transaction, copied from the lease that is to be released.
     pub cltt: u64,
 }

@@ -20,13 +20,14 @@ pub struct Why6 {
     pub servers: Vec<AskedServer>,
 }
 
-/// A group of DHCPv6 messages that came from the same client through the same relay agent and had
-/// the same outcome on one server.
+/// A summary of DHCPv6 messages that one server received from the same client, through the same
+/// relay agent, and handled in the same way.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct ClientExchange6 {
-    /// The number of seconds since the most recent message in this group was received.
+    /// The number of seconds since the server received the most recent of the messages that this
+    /// entry summarizes.
     pub seconds_ago: f64,
-    /// The number of messages in this group.
+    /// The number of messages that this entry summarizes.
     pub count: u32,
     /// The ID of the server that received the messages.
     pub member: u64,
@@ -56,21 +57,22 @@ pub struct ClientExchange6 {
     /// The relay agent's address; null if the messages were not relayed.
     #[schema(value_type = Option<String>, format = Ipv6)]
     pub relay: Option<Ipv6Addr>,
-    /// The first address that was offered or assigned to the client. If there was none, this is the
-    /// address that the client specified in its messages.
+    /// The first address that the server offered or assigned to the client. If the server did not
+    /// provide an address, this field contains the address from the client's message.
     #[schema(value_type = Option<String>, format = Ipv6)]
     pub address: Option<Ipv6Addr>,
-    /// The first prefix that was offered or delegated to the client. If there was none, this is the
-    /// prefix that the client specified in its messages.
+    /// The first prefix that the server offered or delegated to the client. If the server did not
+    /// provide a prefix, this field contains the prefix from the client's message.
     pub prefix: Option<String>,
     /// The message type of the server's reply; null if no reply was sent.
     pub reply: Option<String>,
-    /// The reason why the server did not reply, or returned an IA_NA or IA_PD without a lease.
+    /// A code that explains why the client did not receive a lease. Set if the server ignored the
+    /// message or returned an IA_NA or IA_PD without a lease.
     pub reason: Option<String>,
     /// An explanation of the code in the `reason` field, with the recommended action.
     pub advice: Option<String>,
-    /// The hold-down that is preventing this client from obtaining a lease; omitted if there is
-    /// none.
+    /// Details of why addresses or prefixes are temporarily being withheld. Present only if this
+    /// prevented the client from obtaining a lease.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wait: Option<Wait>,
 }

@@ -34,7 +34,7 @@ const CAUSE_LEN_MAX: usize = 400;
 #[derive(Debug, Error)]
 pub enum SignInError {
     /// The provider does not answer, or not as the standard says.
-    #[error("the identity provider cannot be used: {0}")]
+    #[error("cannot sign in through the identity provider: {0}")]
     Unusable(String),
     /// The provider does not accept the code or this client.
     #[error("the identity provider refused the sign-in: {0}")]
@@ -251,7 +251,7 @@ impl Provider {
         match is_ours {
             true => Ok(claims),
             false => Err(SignInError::Invalid(
-                "the token was issued to another client application".to_owned(),
+                "the token was issued to a different OpenID Connect client".to_owned(),
             )),
         }
     }

@@ -49,8 +49,8 @@ fn guess(row: &mut RowReader<'_>, cell: &str) -> Vec<String> {
     let (one, several) = (json!([cell]), json!(words));
     let message = format!(
         "`{cell}` is ambiguous and is read as {reading}; write {one} for a single value or \
-         {several} for separate values, or run `host import` with `--circuit-id-spaces keep` or \
-         `--circuit-id-spaces split`"
+         {several} for separate values. To choose how spaces are treated throughout the file, run \
+         `host import` with `--circuit-id-spaces keep` or `--circuit-id-spaces split`"
     );
     if has_port_number || words.iter().all(|word| word.contains(is_digit)) {
         row.advise(COLUMN, &message);

@@ -86,7 +86,7 @@ impl Record for LeaseRecord {
         let is_anonymous = given(&self.mac).or(given(&self.client_id)).is_none();
         let state = match state {
             "active" if is_anonymous => {
-                Some("an active lease needs `mac` or `client_id` to be set".to_owned())
+                Some("an active lease needs a value for `mac` or `client_id`".to_owned())
             }
             "active" | "declined" => None,
             other => Some(format!("`{other}` is not a valid state; use `active` or `declined`")),
@@ -107,7 +107,7 @@ impl Record for LeaseRecord {
 
     fn warning(columns: &[&str]) -> Option<&'static str> {
         let text = "the file has no `expires` column, so the imported leases will never expire; \
-            add the column, using `never` for permanent leases";
+            add an `expires` column that contains an expiry time or `never` for each lease";
         (!columns.contains(&"expires")).then_some(text)
     }
 }
@@ -128,7 +128,8 @@ pub(crate) fn check_length(row: &mut RowReader<'_>) {
     if row.lacks("expires") {
         row.fail(
             "expires",
-            "the row ends before this column; add an expiry time, or `never` for a permanent lease",
+            "the row ends without a value for this column; enter an expiry time, or enter `never` \
+             for a permanent lease",
         );
     }
 }

@@ -42,8 +42,8 @@ impl fmt::Display for TimeError {
                 "appears to be in milliseconds or a smaller unit; use a Unix timestamp in seconds"
             }
             TimeError::Ambiguous => {
-                "is ambiguous: it could begin with the day or the month; put the year first, as \
-                 in 2036-12-25"
+                "is ambiguous: the first number could be either the day or the month; put the \
+                 year first, as in 2036-12-25"
             }
         })
     }
