@@ -63,7 +63,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "Member {{ $labels.peer }} is unreachable, and is not a Prometheus target"
+          summary: "Member {{ $labels.peer }} is unreachable from the cluster, and Prometheus is not monitoring it"
           action: "Identify the member with `leasehold cluster status`. Start it, or remove it with `leasehold cluster remove`."
           description: "A missing member still counts toward the quorum size, so the cluster tolerates fewer failures."
           page: docs/operate/monitoring.md#leaseholdmembermissing
@@ -74,7 +74,7 @@ groups:
         annotations:
           summary: "A member rejoined the cluster with an empty data directory"
           action: "Find the `predecessor_removed` event in the leader's log. If the member was not reinstalled on purpose, check that its data directory is on persistent storage."
-          description: "The member was replaced automatically. If it is a server, its former free addresses cannot be assigned until the MCLT has passed."
+          description: "The cluster automatically removed the old member and added the machine as a new one. If the old member was a server, its share of the free addresses cannot be assigned until the maximum client lead time (MCLT) has passed."
           page: docs/operate/monitoring.md#leaseholdmemberreplaced
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdmemberreplaced
       - alert: LeaseholdMemberDrained
@@ -82,9 +82,9 @@ groups:
         for: 2h
         labels: { severity: warning }
         annotations:
-          summary: "Member {{ $labels.member }} has been drained for more than two hours"
+          summary: "Member {{ $labels.member }} has been out of service (drained) for more than two hours"
           action: "When the maintenance is finished, run `leasehold cluster undrain {{ $labels.member }}`."
-          description: "A drained server will not take over if another server fails. A pair has no failover while one server is drained."
+          description: "A drained server will not take over if another server fails. A two-server cluster therefore has no failover while either server is drained."
           page: docs/operate/monitoring.md#leaseholdmemberdrained
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdmemberdrained
       - alert: LeaseholdNotRedundant
@@ -97,8 +97,8 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Some clients would lose service if one member stopped"
-          action: "Run `leasehold status` to find out which member is the single point of failure, then run `leasehold cluster can-stop NAME` for advice."
-          description: "All members are running, but only one of them can serve a particular relay agent, pool or protocol (DHCPv4 or DHCPv6)."
+          action: "Run `leasehold status` to find out which member is the single point of failure, then run `leasehold cluster can-stop NAME` with that member's name to see why."
+          description: "All members are running, but some clients depend on a single server. For example, their relay agent may forward requests only to that server."
           page: docs/operate/monitoring.md#leaseholdnotredundant
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnotredundant
       - alert: LeaseholdNoQuorum
@@ -108,7 +108,7 @@ groups:
         annotations:
           summary: "The cluster has no quorum"
           action: "Start the missing members, or restore connectivity to them. Until then, lease times are limited to `cluster.mclt`."
-          description: "Clients get short leases, and configuration changes are refused. Only a pair without a witness can serve without a quorum indefinitely."
+          description: "Clients are getting short leases, and configuration changes are refused. Unless the cluster consists of only two servers, DHCP service will stop when the maximum client lead time (MCLT) has passed."
           page: docs/operate/monitoring.md#leaseholdnoquorum
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnoquorum
       - alert: LeaseholdIsolated
@@ -117,7 +117,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is serving without a quorum"
-          action: "Check the network between the members. Until it reconnects, this server grants only short leases and cannot replicate them."
+          action: "Check the network between the members. Until this server reconnects, it can grant only short leases and cannot replicate them."
           description: "The server is granting short leases that are stored only on its own disk."
           page: docs/operate/monitoring.md#leaseholdisolated
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdisolated
@@ -128,7 +128,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} will stop serving clients in {{ $value | humanizeDuration }}"
-          action: "Start or reconnect the other members before this server stops serving."
+          action: "Start or reconnect the other members before this server stops serving clients."
           description: "Clients that can reach only this server are about to lose service."
           page: docs/operate/monitoring.md#leaseholdisolatedserviceends
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdisolatedserviceends
@@ -138,8 +138,8 @@ groups:
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} started without its partner, which may be serving clients independently"
-          action: "Run `leasehold status` on both servers. If the partner is running in `sole` mode, stop the server that raised this alert."
+          summary: "{{ $labels.instance }} started without reaching its failover partner, and the partner may be serving clients independently"
+          action: "Run `leasehold status` on both servers. If the partner reports `sole` mode (it is operating as the only server), stop the server that raised this alert."
           description: "If both servers are running, two clients may get the same address."
           page: docs/operate/monitoring.md#leaseholdpartnermayserve
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdpartnermayserve
@@ -147,7 +147,7 @@ groups:
         expr: leasehold_second_cluster == 1
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} has detected a separate running copy of its cluster"
+          summary: "{{ $labels.instance }} has detected that a second copy of its cluster is running (split brain)"
           action: "Run `leasehold status` on this member. Decide which copy of the cluster to keep, and shut down the other."
           description: "Two copies of the cluster are allocating addresses from the same pools, so two clients may get the same address."
           page: docs/operate/monitoring.md#leaseholdsecondcluster
@@ -209,7 +209,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Disk writes on {{ $labels.instance }} are taking {{ $value | humanizeDuration }}"
-          action: "Check whether other processes are loading the disk. Each lease must be written to disk before the client gets a reply."
+          action: "Check whether other processes are causing heavy disk I/O. Each lease must be written to disk before the client gets a reply."
           description: "Slow writes delay every lease. The member stops serving clients whenever a write has been pending for more than 1 second."
           page: docs/operate/monitoring.md#leaseholddiskslow
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddiskslow
@@ -320,7 +320,7 @@ groups:
         annotations:
           summary: "Some clients are not being served ({{ $labels.kind }})"
           action: "Run `leasehold status` to see the cause and how to fix it."
-          description: "Some clients cannot get a lease, even though the configuration allows them one."
+          description: "Some clients cannot get a lease, even though the configuration permits them to have one."
           page: docs/operate/monitoring.md#leaseholdclientsunserved
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdclientsunserved
       - alert: LeaseholdDefaultLimitRefuses
@@ -359,7 +359,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The webhook at {{ $labels.host }} is not accepting events"
-          action: "See the `hook_failed` event in the leader's log for the cause. Events are queued until their retention period ends."
+          action: "See the `hook_failed` event in the leader's log for the cause. Undelivered events stay queued until their retention period expires."
           description: "Lease events are not being delivered to the webhook. DHCP service is not affected."
           page: docs/operate/monitoring.md#leaseholdwebhookfails
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdwebhookfails
@@ -439,7 +439,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} does not serve one of the configured address families"
-          action: "Add `[dhcp]` or `[dhcp6]` to the server's member.toml; `leasehold status` shows which section is missing."
+          action: "Run `leasehold status` to see whether the `[dhcp]` or `[dhcp6]` section is missing, and add that section to the server's member.toml."
           description: "Either DHCPv4 or DHCPv6 is not enabled on this server, so it cannot provide failover for that protocol."
           page: docs/operate/monitoring.md#leaseholdfamilymissing
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdfamilymissing
@@ -449,8 +449,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "IPv6 leases are moving frequently between DUIDs"
-          action: "Check that the identifier selected by `identify_by` is unique to each device."
+          summary: "IPv6 leases are frequently being transferred from one client DUID to another"
+          action: "Check which client identifier the `clients6.identify_by` setting selects, and make sure that no two devices share it."
           description: "Several devices may be using the same identifier, and therefore receiving the same address or prefix."
           page: docs/operate/monitoring.md#leaseholdduidschange
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdduidschange

@@ -63,7 +63,7 @@ pub enum StorageError {
         source: Cause,
     },
     /// Stored data is damaged, or does not agree with other data.
-    #[error("cannot decode {what} on disk")]
+    #[error("damaged or inconsistent data on disk: {what}")]
     Corrupt {
         /// Name of the data.
         what: &'static str,
@@ -71,8 +71,8 @@ pub enum StorageError {
     /// `ledger-current` names no ledger, and several directories have one.
     #[error(
         "{} is damaged, so it is unclear which of these lease databases is current: {}. Nothing \
-         was deleted. Find the most recently modified database, write the number from its \
-         directory name into the damaged file, and restart the member",
+         was deleted. Find the most recently modified database, replace the contents of the \
+         damaged file with the number in that database's directory name, and restart the member",
         path.display(),
         generations.iter().map(|number| format!("ledger-{number}")).collect::<Vec<_>>().join(", ")
     )]

@@ -9,7 +9,7 @@ pub const METRICS: &[(&str, &str)] = &[
     ("leasehold_log_fsync_group_size", "Number of write operations per Raft log fsync"),
     (
         "leasehold_log_unreadable_entries_total",
-        "Committed log entries that were skipped because a member sent data that cannot be decoded",
+        "Committed Raft log entries that were skipped because their contents could not be decoded",
     ),
 ];
 

@@ -61,7 +61,7 @@ pub fn read(file: &Path, is_newer: impl FnOnce(&str, &str) -> bool) -> io::Resul
     };
     let cause = match text {
         Some(Ok(text)) if text == spare || is_newer(&text, &spare) => return Ok(Some(text)),
-        Some(_) => "the file differs from its .spare copy",
+        Some(_) => "the file differs from its backup copy (*.spare)",
         None => "the file is missing",
     };
     set_aside(file, cause)?;

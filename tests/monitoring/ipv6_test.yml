@@ -69,7 +69,7 @@ tests:
           - exp_labels: { severity: warning, instance: a, kind: missing_family }
             exp_annotations:
               summary: a does not serve one of the configured address families
-              action: "Add `[dhcp]` or `[dhcp6]` to the server's member.toml; `leasehold status` shows which section is missing."
+              action: "Run `leasehold status` to see whether the `[dhcp]` or `[dhcp6]` section is missing, and add that section to the server's member.toml."
               description: "Either DHCPv4 or DHCPv6 is not enabled on this server, so it cannot provide failover for that protocol."
               page: docs/operate/monitoring.md#leaseholdfamilymissing
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdfamilymissing
@@ -87,8 +87,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, cluster: shared }
             exp_annotations:
-              summary: IPv6 leases are moving frequently between DUIDs
-              action: "Check that the identifier selected by `identify_by` is unique to each device."
+              summary: IPv6 leases are frequently being transferred from one client DUID to another
+              action: "Check which client identifier the `clients6.identify_by` setting selects, and make sure that no two devices share it."
               description: "Several devices may be using the same identifier, and therefore receiving the same address or prefix."
               page: docs/operate/monitoring.md#leaseholdduidschange
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdduidschange

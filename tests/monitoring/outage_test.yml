@@ -66,7 +66,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: a }
             exp_annotations:
-              summary: a has detected a separate running copy of its cluster
+              summary: a has detected that a second copy of its cluster is running (split brain)
               action: Run `leasehold status` on this member. Decide which copy of the cluster to keep, and shut down the other.
               description: "Two copies of the cluster are allocating addresses from the same pools, so two clients may get the same address."
               page: docs/operate/monitoring.md#leaseholdsecondcluster
@@ -84,8 +84,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: a }
             exp_annotations:
-              summary: a started without its partner, which may be serving clients independently
-              action: Run `leasehold status` on both servers. If the partner is running in `sole` mode, stop the server that raised this alert.
+              summary: a started without reaching its failover partner, and the partner may be serving clients independently
+              action: Run `leasehold status` on both servers. If the partner reports `sole` mode (it is operating as the only server), stop the server that raised this alert.
               description: "If both servers are running, two clients may get the same address."
               page: docs/operate/monitoring.md#leaseholdpartnermayserve
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdpartnermayserve

@@ -118,7 +118,7 @@ tests:
             exp_annotations:
               summary: Some clients are not being served (unseen_leases)
               action: "Run `leasehold status` to see the cause and how to fix it."
-              description: "Some clients cannot get a lease, even though the configuration allows them one."
+              description: "Some clients cannot get a lease, even though the configuration permits them to have one."
               page: docs/operate/monitoring.md#leaseholdclientsunserved
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdclientsunserved
 

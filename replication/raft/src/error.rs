@@ -36,7 +36,7 @@ pub enum ProposeError {
     )]
     Witness,
     /// A command needs a version that is not in force yet, so it was not sent.
-    #[error("{0}, which is not active yet")]
+    #[error("{0}, but the cluster has not been upgraded to that data format yet")]
     TooNew(TooNew),
 }
 
@@ -44,7 +44,7 @@ pub enum ProposeError {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum ProposalFault {
     /// Its version is not in force here yet.
-    #[error("the Raft proposal uses a data format that is not active yet")]
+    #[error("the Raft proposal uses a data format that the cluster has not been upgraded to yet")]
     Version,
     /// It cannot be decoded.
     #[error("the Raft proposal cannot be decoded")]
@@ -206,7 +206,7 @@ pub enum ReplicationError {
     #[error("another membership change is in progress; try again when it has finished")]
     ChangeInProgress,
     /// There is no other voter that could be asserted to be down.
-    #[error("this member is the only voter: there is no partner to declare down")]
+    #[error("this member is the only voting member, so there is no partner to declare down")]
     NobodyElse,
     /// A member that was to be asserted down still answers.
     #[error(
@@ -218,13 +218,16 @@ pub enum ReplicationError {
         member: MemberId,
     },
     /// The partner-down case is not the one that the operator confirmed.
-    #[error("the cluster state has changed since it was displayed: review it again and confirm")]
+    #[error(
+        "the cluster state has changed since it was displayed; review the current state, and \
+         confirm again"
+    )]
     CaseChanged,
     /// A member that wants to hand over records was not replaced by this cluster.
     #[error(
-        "there is nothing to transfer: this member belongs to another cluster, has been through a \
-         more recent partner-down or restore, or shares its ID with a process that is still \
-         running"
+        "this member's leases cannot be transferred to the cluster. Possible causes: the member \
+         belongs to another cluster; `cluster partner-down` or `cluster restore` was run on the \
+         member more recently than on the cluster; or another running member has the same ID"
     )]
     NotReplaced,
     /// The member that minted the token names no free id.
@@ -239,8 +242,8 @@ pub enum ReplicationError {
     LastVoter,
     /// No voter can take over the leadership.
     #[error(
-        "no other voter can become the leader now: they are all unreachable, drained, lagging \
-         behind or slowed by their disks; see `cluster status`"
+        "no other voter can become the leader now: each one is unreachable, is drained, is behind \
+         on replication, or has a slow disk; see `cluster status`"
     )]
     NoHeir,
     /// The peer did not answer.
@@ -344,7 +347,7 @@ pub enum TransportError {
         source: Arc<std::io::Error>,
     },
     /// Certificates or keys are unusable.
-    #[error("unusable TLS settings: {reason}")]
+    #[error("the TLS settings cannot be used: {reason}")]
     Tls {
         /// The reason.
         reason: String,
@@ -428,7 +431,10 @@ pub enum HandshakeRefusal {
     #[error("the member belongs to another cluster")]
     WrongCluster,
     /// The member belongs to another lineage of the same cluster: there was a partner-down.
-    #[error("the member was separated from this cluster by a partner-down or a restore")]
+    #[error(
+        "the member was separated from this cluster when `cluster partner-down` or `cluster \
+         restore` was run"
+    )]
     WrongLineage,
     /// A member with another id answers at this address.
     #[error("a different member is listening at this address")]
@@ -449,10 +455,16 @@ pub enum HandshakeRefusal {
     #[error("the member is not in the cluster's member list")]
     NotEnrolled,
     /// The cluster continued without the member in a newer epoch.
-    #[error("the cluster has continued without the member after a partner-down or a restore")]
+    #[error(
+        "the member was excluded from the cluster when `cluster partner-down` or `cluster restore` \
+         was run"
+    )]
     Replaced,
     /// The member's disk lacks something that it once had: an old copy was put back.
-    #[error("the member's disk was rolled back: it no longer has data that it reported earlier")]
+    #[error(
+        "the member's disk was rolled back: data that the member had already acknowledged is \
+         missing"
+    )]
     OlderDisk,
 }
 

@@ -12,7 +12,11 @@ use std::time::Duration;
 
 /// Names and help texts of every metric that this crate emits, for the exporter's registry.
 pub const METRICS: &[(&str, &str)] = &[
-    ("leasehold_mode", "1 for this member's current mode, 0 for the other modes"),
+    (
+        "leasehold_mode",
+        "Operating mode of this member: 1 if the `mode` label matches the current mode, otherwise \
+         0",
+    ),
     (
         "leasehold_silent",
         "1 if this member is not answering DHCP clients, otherwise 0; the `reason` label shows why",
@@ -27,7 +31,8 @@ pub const METRICS: &[(&str, &str)] = &[
     ),
     (
         "leasehold_raft_settled_index",
-        "Highest index up to which the Raft log on this member's disk matches the leader's log",
+        "Index of the last Raft log entry on this member's disk that is known to match the \
+         leader's log",
     ),
     ("leasehold_peer_contact", "1 if the peer has responded within the last second"),
     ("leasehold_peer_lag_entries", "Number of Raft log entries that the peer has not applied yet"),
@@ -35,7 +40,8 @@ pub const METRICS: &[(&str, &str)] = &[
     ("leasehold_peer_clock_skew_seconds", "Clock skew: the peer's clock minus this member's clock"),
     (
         "leasehold_members_replaced_total",
-        "Unreachable members that were replaced automatically by a reinstalled machine while this member was the leader",
+        "Number of times this member, as leader, automatically replaced an unreachable member \
+         whose machine had been reinstalled",
     ),
     ("leasehold_peer_refusals_total", "Refused peer connections, by reason"),
     (
@@ -44,7 +50,7 @@ pub const METRICS: &[(&str, &str)] = &[
     ),
     (
         "leasehold_peer_heartbeat_delay_seconds",
-        "How late the leader's heartbeats arrive, relative to the heartbeat interval",
+        "Amount by which the time between the leader's heartbeats exceeded the expected interval",
     ),
     (
         "leasehold_commit_seconds",
@@ -62,18 +68,18 @@ pub const METRICS: &[(&str, &str)] = &[
     ),
     (
         "leasehold_isolated_service_remaining_seconds",
-        "Remaining time during which this member may grant leases without a quorum; infinite in \
-         a pair without a witness",
+        "Time left until this member must stop granting leases without a quorum. The value is \
+         infinite in a cluster that consists of only two servers",
     ),
     (
         "leasehold_partner_may_serve",
-        "1 while this server has evidence that the other server in its pair is serving clients \
+        "1 while this server has evidence that its failover partner is serving clients \
          independently",
     ),
     (
         "leasehold_second_cluster",
-        "1 while a member that was excluded from the cluster by a restore or a partner-down is \
-         still running",
+        "1 if a former member is still running after `cluster restore` or `cluster partner-down` \
+         excluded it from the cluster",
     ),
     (
         "leasehold_journal_merged_records_total",
@@ -82,9 +88,9 @@ pub const METRICS: &[(&str, &str)] = &[
     ),
     (
         "leasehold_store_repair",
-        "1 while the member is recovering from database damage, by state: `rebuilding` (copying \
-         data from other members) or `keeping_back` (withholding addresses whose lease records may \
-         be missing)",
+        "1 while the member is recovering from database damage. The `state` label is `rebuilding` \
+         (copying data from other members) or `keeping_back` (withholding addresses whose lease \
+         records may be missing)",
     ),
     (
         "leasehold_disk_oldest_write_seconds",

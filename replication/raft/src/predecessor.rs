@@ -66,9 +66,9 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
 fn needs_replace(old: MemberId, newcomer: &JoinRequest, obstacle: &str) -> ReplicationError {
     let name = &newcomer.address.name;
     let reason = format!(
-        "{name} is still listed as member {old}, and {obstacle}. If it is permanently lost, run \
-         `leasehold cluster replace {old}` on another server, and join with the token that the \
-         command prints"
+        "{name} is still listed as member {old}, and {obstacle}. If that member is permanently \
+         lost, run `leasehold cluster replace {old}` on another server, and join with the token \
+         that the command prints"
     );
     ReplicationError::JoinRefused { reason }
 }

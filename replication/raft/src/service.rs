@@ -277,8 +277,8 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         match self.identity.guard.admits(request.last_log_id) {
             true => Ok(()),
             false => Err(
-                "vote refused: this member has lost log entries, and the candidate may not have \
-                 them either"
+                "vote refused: this member has lost log entries, and the candidate might also be \
+                 missing those entries"
                     .to_owned(),
             ),
         }

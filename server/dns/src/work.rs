@@ -224,7 +224,8 @@ impl<F: Fence> Doing<'_, F> {
             }
         }
         Err(Trouble::Denied(
-            "the name's records kept changing on the DNS server during the update".to_owned(),
+            "the records for this name kept changing on the DNS server during the update"
+                .to_owned(),
         ))
     }
 }

@@ -18,8 +18,9 @@ pub enum GuardError {
     NotPermitted,
     /// Not all sources have room. All other changes were made.
     #[error(
-        "the source guard is limited to {max} subscribers, so it blocked {refused} more: raise the \
-         limit, or look for a subscriber with an unusually large number of addresses"
+        "the source guard has reached its limit of {max} subscribers, so {refused} additional \
+         subscribers are blocked: raise the limit, or look for a subscriber with an unusually \
+         large number of addresses"
     )]
     Full {
         /// [`crate::Ruleset::bound_max`].

@@ -15,8 +15,8 @@ pub fn describe() {
     describe_counter!("leasehold_dhcp_drops_total", "DHCP messages not answered, by reason");
     describe_counter!(
         "leasehold_dhcp_default_limit_refusals_total",
-        "DHCP messages refused because a default address limit was reached, labeled with the \
-         configuration key that sets the limit"
+        "DHCP messages refused because a default address limit was reached. The `key` label names \
+         the setting that controls the limit"
     );
     describe_histogram!(
         "leasehold_dhcp_reply_seconds",
@@ -39,7 +39,7 @@ pub fn describe() {
     );
     describe_counter!(
         "leasehold_dhcp_relay_information_omitted_total",
-        "Replies sent without option 82, because it did not fit"
+        "Replies sent without option 82, because the option did not fit in the message"
     );
     describe_gauge!(
         "leasehold_dhcp_acks_pending",
@@ -62,12 +62,12 @@ pub fn describe6() {
     describe_counter!("leasehold_dhcp6_drops_total", "DHCPv6 messages not answered, by reason");
     describe_counter!(
         "leasehold_dhcp6_refusals_total",
-        "DHCPv6 replies that deny an address or a prefix, by reason"
+        "DHCPv6 replies in which the client was refused an address or prefix, by reason"
     );
     describe_counter!(
         "leasehold_dhcp6_default_limit_refusals_total",
-        "DHCPv6 messages refused because a default lease limit was reached, labeled with the \
-         configuration key that sets the limit"
+        "DHCPv6 messages refused because a default lease limit was reached. The `key` label names \
+         the setting that controls the limit"
     );
     describe_histogram!(
         "leasehold_dhcp6_reply_seconds",
@@ -76,8 +76,8 @@ pub fn describe6() {
     );
     describe_counter!(
         "leasehold_dhcp6_duid_changes_total",
-        "Number of times an active lease was transferred to a new DUID that has the same \
-         subscriber line or MAC address"
+        "Number of times an active lease was transferred to a new DUID because the client's \
+         subscriber line or MAC address matched the lease"
     );
     describe_gauge!(
         "leasehold_dhcp6_interface_serving",

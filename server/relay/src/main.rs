@@ -162,9 +162,9 @@ fn ask(running: &Running, command: Command) -> Result<()> {
     let answer = runtime()?.block_on(call(&socket, command));
     let answer = answer.with_context(|| {
         format!(
-            "cannot connect to the running relay agent at {}: start it with `leasehold-relay run`, \
-             run this command as the user that runs the relay agent, or specify its state \
-             directory with --state-dir",
+            "cannot connect to the running relay agent at {}. If it is not running, start it with \
+             `leasehold-relay run`. Otherwise, run this command as the same user as the relay \
+             agent, and check that --state-dir points to its state directory",
             socket.display()
         )
     })?;

@@ -14,16 +14,16 @@ use super::v6::ReplyFault;
 pub enum Unaskable {
     /// RFC 6926 has no query by IP address.
     #[error(
-        "RFC 6926 does not support queries by address; query over UDP, or use the draft dialect"
+        "RFC 6926 does not support queries by address; query over UDP, or use `--dialect draft`"
     )]
     AddressInBulk,
     /// Neither document about UDP has them.
-    #[error("a query by relay-id or for all leases requires TCP")]
+    #[error("queries by relay-id and queries for all leases require TCP")]
     OverUdp,
     /// RFC 6148 has this query, and the draft of 2001 does not.
     #[error(
-        "the draft dialect of UDP leasequery does not support queries by remote-id; query over \
-         TCP, or use the RFC dialect"
+        "with `--dialect draft`, a query by remote-id cannot be sent over UDP; query over TCP, or \
+         use `--dialect rfc`"
     )]
     RemoteIdInDraft,
     /// RFC 6148 section 4.1 permits no other sub-option beside the remote-id.
@@ -34,12 +34,12 @@ pub enum Unaskable {
     SourcePortWithRemoteId,
     /// The draft of 2008 has no query for everything.
     #[error(
-        "the draft dialect of bulk leasequery does not support queries for all leases; specify \
-         what to search for, or use the RFC dialect"
+        "with `--dialect draft`, a bulk leasequery cannot request all leases; specify what to \
+         search for, or use `--dialect rfc`"
     )]
     EverythingInDraft,
     /// No draft defines active leasequery.
-    #[error("active leasequery requires the RFC dialect")]
+    #[error("active leasequery requires `--dialect rfc`")]
     ActiveInDraft,
     /// RFC 7724 section 7.3.
     #[error(
@@ -52,29 +52,30 @@ pub enum Unaskable {
     EndOfActive,
     /// Only the draft of 2001 has queries with both a client identifier and a hardware address.
     #[error(
-        "specify exactly one address or identifier to query; only the draft dialect over UDP \
-         accepts a hardware address together with a client identifier"
+        "specify exactly one address or identifier to query; a hardware address can be combined \
+         with a client identifier only in a UDP query with `--dialect draft`"
     )]
     TwoKeys,
     /// Only RFC 6926 has start time and end time.
-    #[error("start and end times require TCP and the RFC dialect")]
+    #[error("a query with a start or end time requires TCP and `--dialect rfc`")]
     Qualified,
     /// Only RFC 6926 has queries about all VPNs.
-    #[error(
-        "a query for all VPNs requires TCP and the RFC dialect; otherwise, specify a single VPN"
-    )]
+    #[error("to query all VPNs, use TCP and `--dialect rfc`; otherwise, specify a single VPN")]
     AllVpnsOverUdp,
     /// The draft of 2008 does not support VPNs.
-    #[error("querying a VPN over TCP requires the RFC dialect")]
+    #[error("a TCP query for leases in a VPN requires `--dialect rfc`")]
     VpnInDraft,
     /// Only the draft of 2001 has the RESERVATION flag.
-    #[error("a query for reservations requires UDP and the draft dialect")]
+    #[error("a query for reservations requires UDP and `--dialect draft`")]
     Reservations,
     /// RFC 6926 section 9.
     #[error("shared secrets can authenticate only UDP queries; for TCP queries, use --tls")]
     AuthenticatedOverTcp,
     /// RFC 5460 section 4.
-    #[error("over UDP, DHCPv6 supports only queries by address and by DUID; query over TCP")]
+    #[error(
+        "DHCPv6 leasequery over UDP supports only queries by address or by DUID; use TCP for this \
+         query"
+    )]
     OverUdp6,
     /// RFC 9915 section 11.1.
     #[error("a DUID must be 3 to 130 octets long")]

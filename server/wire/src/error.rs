@@ -163,7 +163,7 @@ pub enum NotWritten {
     #[error("text is too long for the DHCP header field")]
     FieldTooLong,
     /// `sname` or `file` has options already.
-    #[error("header field is already used for options")]
+    #[error("the `sname` or `file` field is already being used to carry options")]
     FieldTaken,
 }
 

@@ -34,8 +34,8 @@ pub(super) fn damage_of(data_dir: &Path) -> Result<Option<String>, StorageError>
     let (found, HistoryStamp { synced, needed, .. }) = (db.latest_sequence_number(), stamp);
     if found < needed {
         return Ok(Some(format!(
-            "the database ends at write {found}, although writes up to {synced} had been synced to \
-             disk"
+            "the database has lost writes: its last sequence number is {found}, but writes up to \
+             sequence number {synced} had been synced to disk"
         )));
     }
     if found < synced {

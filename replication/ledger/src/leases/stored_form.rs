@@ -17,9 +17,9 @@ fn next<'de, T: Deserialize<'de>, A: SeqAccess<'de>>(fields: &mut A) -> Result<T
 fn check_family<E: ser::Error>(client: &ClientKey, is_ipv6: bool) -> Result<(), E> {
     match client.is_ipv6() == is_ipv6 {
         true => Ok(()),
-        false => {
-            Err(E::custom("the client key and the lease belong to different address families"))
-        }
+        false => Err(E::custom(
+            "the client's identifier and the lease belong to different address families",
+        )),
     }
 }
 

@@ -515,7 +515,7 @@ impl std::fmt::Display for Refusal {
                 "the member that submitted the change is not a server in this cluster"
             }
             Refusal::StaleSession => {
-                "the server was isolated or restarted after it submitted the change"
+                "the server lost the quorum or restarted after it submitted the change"
             }
             Refusal::NoPool => "the address is neither in a pool nor reserved",
             Refusal::HeldByAnother => "another client holds the address",
@@ -523,8 +523,10 @@ impl std::fmt::Display for Refusal {
                 "the address was recently used by another client and is not free yet"
             }
             Refusal::ReservedForAnother => "the address is reserved for another client",
-            Refusal::NotOwner => "the address belongs to another server",
-            Refusal::Disowned => "the address is being transferred between servers",
+            Refusal::NotOwner => "another server is responsible for assigning the address",
+            Refusal::Disowned => {
+                "responsibility for the address is being transferred to another server"
+            }
             Refusal::Declined => "the address is quarantined because a client declined it",
             Refusal::NoSuchBinding => "the client does not hold this address",
             Refusal::PromisedSince => "the client has acquired the address again in the meantime",
@@ -536,37 +538,37 @@ impl std::fmt::Display for Refusal {
             Refusal::RevisionChanged => {
                 "the configuration was changed by another request in the meantime"
             }
-            Refusal::BadBuckets => {
-                "the load-balancing hash buckets must all be assigned to servers"
-            }
+            Refusal::BadBuckets => "every load-balancing hash bucket must be assigned to a server",
             Refusal::NotSettled => {
                 "some servers have not yet confirmed that they stopped allocating the address"
             }
             Refusal::MergeGap => {
-                "journal records must be merged in order, and an earlier record is still missing"
+                "leases granted without a quorum must be replicated in order, and an earlier \
+                 record is still missing"
             }
             Refusal::EpochChanged => {
-                "a partner-down or a restore took place after the change was submitted"
+                "after the change was submitted, a member was declared down or the cluster was \
+                 restored from a backup"
             }
             Refusal::NotWhileIsolated => "this change requires a quorum",
             Refusal::NoAuthority => {
                 "the time limit for granting leases without a quorum has expired"
             }
             Refusal::UnseenPromises => {
-                "the address is in hold-down, because a former member may have leased it without \
-                 this cluster's knowledge"
+                "the address is temporarily withheld, because a former member may have leased it \
+                 without this cluster's knowledge"
             }
             Refusal::ServerMissing => {
-                "a server is unreachable and could assign the same addresses; start or remove that \
-                 server first"
+                "a server is unreachable and might still assign the addresses that this change \
+                 affects; start or remove that server first"
             }
             Refusal::HostChanged => {
-                "the host was changed or removed by another request in the meantime"
+                "the host reservation was changed or removed by another request in the meantime"
             }
-            Refusal::HostExists => "a host with this name already exists",
+            Refusal::HostExists => "a host reservation with this name already exists",
             Refusal::HostKeyTaken => {
-                "one of the identifiers is already used by another host or by a reservation in \
-                 network.toml"
+                "one of the identifiers is already used by another host reservation, either in the \
+                 database or in network.toml"
             }
             Refusal::HostAddressTaken => {
                 "the same address would be reserved for two different clients"
@@ -576,20 +578,23 @@ impl std::fmt::Display for Refusal {
                 "the maximum number of tokens would be exceeded; remove unused tokens first"
             }
             Refusal::TokenRemovedSince => {
-                "a token was removed while this request was in progress; try again"
+                "an API token was removed while this request was in progress; try again"
             }
-            Refusal::WrongKey => "the IPv6 lease does not match the pool or its prefix length",
+            Refusal::WrongKey => {
+                "the IPv6 lease's address or prefix length does not match its pool"
+            }
             Refusal::SharedKey => {
-                "two reserved IPv6 addresses in the same /64 have the same internal hash; choose a \
-                 different address for the new reservation"
+                "the IPv6 address cannot be stored because of a hash collision with another \
+                 reserved address in the same /64; choose a different address for the new \
+                 reservation"
             }
             Refusal::Overlaps => {
                 "an IPv6 address or prefix overlaps a pool, reservation or lease that has a \
                  different prefix length"
             }
             Refusal::VpnNumberTaken => {
-                "the new VPN's name has the same internal hash as another VPN's name; rename the \
-                 new VPN"
+                "the new VPN's name cannot be used because of a hash collision with another VPN's \
+                 name; rename the new VPN"
             }
         })
     }

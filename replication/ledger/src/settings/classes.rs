@@ -195,7 +195,9 @@ impl TryFrom<Vec<Step>> for Condition {
         let mut nexts = (0..).zip(&steps).flat_map(|(at, step)| [(at, step.yes), (at, step.no)]);
         match nexts.all(|(at, next): (usize, u16)| usize::from(next) > at) {
             true => Ok(Condition { steps }),
-            false => Err("a compiled class expression is invalid: it contains a backward jump"),
+            false => {
+                Err("the stored form of a class's `match` expression is corrupt (backward jump)")
+            }
         }
     }
 }

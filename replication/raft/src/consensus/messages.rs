@@ -77,7 +77,9 @@ impl AppendResponse {
                 check_term(&vote, request.vote.leader_id.term())?;
                 Ok(Err(AppendError::HigherVote(vote)))
             }
-            _ => Err(Malformed { what: "AppendEntries response (it does not match the request)" }),
+            _ => Err(Malformed {
+                what: "AppendEntries response: the response does not match the request",
+            }),
         }
     }
 

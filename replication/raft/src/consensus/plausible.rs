@@ -16,7 +16,7 @@ const TERMS_AHEAD_MAX: u64 = 1 << 24;
 /// each names itself.
 pub(crate) fn check_sender(vote: &Vote, sender: MemberId, own_term: u64) -> Result<(), Malformed> {
     if *vote.leader_id.node_id() != sender.0 {
-        return Err(Malformed { what: "Raft vote (its member ID does not match the sender)" });
+        return Err(Malformed { what: "Raft vote: the member ID does not match the sender" });
     }
     check_term(vote, own_term)
 }
@@ -24,7 +24,7 @@ pub(crate) fn check_sender(vote: &Vote, sender: MemberId, own_term: u64) -> Resu
 /// Checks the vote in an answer, which may be that of any member.
 pub(crate) fn check_term(vote: &Vote, own_term: u64) -> Result<(), Malformed> {
     match vote.leader_id.term() > own_term.saturating_add(TERMS_AHEAD_MAX) {
-        true => Err(Malformed { what: "Raft vote (its term is out of range)" }),
+        true => Err(Malformed { what: "Raft vote: the term is out of range" }),
         false => Ok(()),
     }
 }
@@ -37,7 +37,7 @@ pub(crate) fn check_entries<RT: AsyncRuntime>(
     let indexes = request.entries.iter().map(|entry| entry.log_id.index);
     match (first..).zip(indexes).all(|(expected, found)| expected == found) {
         true => Ok(()),
-        false => Err(Malformed { what: "log entries (their indexes are not consecutive)" }),
+        false => Err(Malformed { what: "log entries: the indexes are not consecutive" }),
     }
 }
 
@@ -45,7 +45,7 @@ pub(crate) fn check_entries<RT: AsyncRuntime>(
 pub(crate) fn check_confirmed(confirmed: Option<&LogId>, sent_index: u64) -> Result<(), Malformed> {
     match confirmed.is_some_and(|confirmed| confirmed.index > sent_index) {
         true => {
-            Err(Malformed { what: "acknowledgment (it refers to a log entry that was never sent)" })
+            Err(Malformed { what: "acknowledgment: the acknowledged log entry was never sent" })
         }
         false => Ok(()),
     }

@@ -40,7 +40,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
             return Ok(());
         }
         self.context
-            .commit_one(Command::PlanDrain { member, plan }, "changing the drain state")
+            .commit_one(Command::PlanDrain { member, plan }, "draining or undraining the member")
             .await
     }
 

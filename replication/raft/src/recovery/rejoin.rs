@@ -93,7 +93,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         let enroll = Command::Enroll { member, name, role, server_identifier: None, key: None };
         match self.propose_and_wait(vec![enroll, Command::Remove { member }]).await[..] {
             [Ok(Outcome::Done { .. }), _] => Ok(()),
-            _ => Err(ReplicationError::NoQuorum { what: "recording the former member" }),
+            _ => Err(ReplicationError::NoQuorum { what: "recording the former member's ID" }),
         }
     }
 

@@ -107,8 +107,8 @@ fn read(mut root: Section<'_>) -> Option<ConcentratorSettings> {
     if interfaces.is_none() {
         root.fail(
             "interface",
-            "missing; add an [[interface]] section for each client-facing interface, with a line \
-             such as name = \"eth1\"",
+            "missing section; add an [[interface]] section for each client-facing interface, with \
+             a line such as name = \"eth1\"",
         );
     }
     let interfaces = interfaces.map(|list| read_interfaces(&list, relay.as_ref()));
@@ -223,7 +223,7 @@ fn read_interfaces(list: &ConfigValue<'_>, relay: Option<&Relay>) -> Vec<AccessI
         }
         if interface.circuit_id.has_vlan() && vlan_of(&interface.name).is_none() {
             item.fail(format!(
-                "the interface name {} contains no VLAN number to substitute for {{vlan}}; set \
+                "the interface name {} contains no VLAN ID to substitute for {{vlan}}; set \
                  circuit_id = \"{{interface}}\" for this interface",
                 interface.name
             ));
@@ -262,8 +262,8 @@ fn check_circuits(list: &ConfigValue<'_>, interfaces: &[AccessInterface], relay:
             && interface.trusts_option_82
         {
             list.fail(format!(
-                "{} cannot trust option 82 while {reason}, because the relay agent must then add \
-                 its own option 82",
+                "{} cannot trust option 82 in incoming messages: {reason}, so the relay agent must \
+                 add its own option 82",
                 interface.name
             ));
         }

@@ -88,8 +88,8 @@ fn problems_have_their_line_and_say_what_to_write() {
         "",
         "relay.toml:1: relay: missing section; add a [relay] section with a line such as \
          servers = [\"192.0.2.1\"]\n\
-         relay.toml:1: interface: missing; add an [[interface]] section for each client-facing \
-         interface, with a line such as name = \"eth1\"",
+         relay.toml:1: interface: missing section; add an [[interface]] section for each \
+         client-facing interface, with a line such as name = \"eth1\"",
     );
     let text = SMALL.replace("192.0.2.1\"", "dhcp-a\"") + "gard = \"off\"\n";
     check(
@@ -107,7 +107,7 @@ fn problems_have_their_line_and_say_what_to_write() {
     );
     check(
         &(SMALL.to_owned() + "networks = [\"10.9.0.1/24\"]\ncircuit_id = \"{vlan}\"\n"),
-        "relay.toml:5: interface[0]: the interface name sub0 contains no VLAN number to substitute for {vlan}; set circuit_id = \"{interface}\" for this interface\n\
+        "relay.toml:5: interface[0]: the interface name sub0 contains no VLAN ID to substitute for {vlan}; set circuit_id = \"{interface}\" for this interface\n\
          relay.toml:7: interface[0].networks[0]: `10.9.0.1/24` has host bits set; use \"10.9.0.0/24\"",
     );
 }

@@ -221,8 +221,8 @@ async fn status(device: &Rc<RefCell<Device>>) -> String {
     let guard = guard_state("guard", modes, device.kernel_fault(), concentrator.recovery(), note);
     line(format!("guard        {guard}"));
     line(format!(
-        "refused      {} packets from another client's address, {} without a lease, {} from other \
-         networks, {} forged DHCP messages, {} frames from other VLANs or protocols",
+        "refused      {} packets from another client's address, {} from hosts without a lease, {} \
+         from other networks, {} forged DHCP messages, {} frames from other VLANs or protocols",
         counters.spoofed,
         counters.unknown,
         counters.foreign,
@@ -271,8 +271,8 @@ pub(crate) fn server_state<A>(health: &ServerHealth<A>, requestor: impl Display)
         (true, _) => "NOT RESPONDING".to_owned(),
         _ if health.ignores_queries() => {
             format!(
-                "answers DHCP, but NOT LEASEQUERIES: configure the server to permit queries from \
-                 {requestor}"
+                "answers DHCP requests, but NOT LEASEQUERIES: configure the server to permit \
+                 queries from {requestor}"
             )
         }
         (false, true) => "answers".to_owned(),
@@ -298,7 +298,7 @@ pub(crate) fn guard_state(
         None if recovery.is_open() => "no server is responding",
         None if filtered < all => {
             return format!(
-                "only subscriber traffic is permitted on {filtered} of {all} interfaces{note}"
+                "on {filtered} of {all} interfaces, only subscriber traffic is permitted{note}"
             );
         }
         None => return format!("only subscriber traffic is permitted{note}"),
@@ -420,7 +420,7 @@ async fn ask(device: &Rc<RefCell<Device>>, ip: Ipv4Addr) -> String {
                     _ => "not leased".to_owned(),
                 }
             }
-            ServerAnswer::Unknown => "unknown to this server".to_owned(),
+            ServerAnswer::Unknown => "this server has no information about the address".to_owned(),
             ServerAnswer::Missing(None) => NO_ANSWER.to_owned(),
             ServerAnswer::Missing(Some(ignored)) => {
                 let reason = match ignored {

@@ -155,9 +155,9 @@ impl Device {
                 tracing::warn!(
                     event = "leasequeries_ignored",
                     server = %health.server,
-                    "{} answers DHCP, but not leasequeries; permit queries from {} on that server. \
-                     Otherwise, if the subscriber table is lost, subscribers will be blocked until \
-                     their next DHCP exchange",
+                    "{} answers DHCP requests, but not leasequeries; permit queries from {} on \
+                     that server. Otherwise, if the subscriber table is lost, subscribers will be \
+                     blocked until their next DHCP exchange",
                     health.server.ip(),
                     self.giaddr
                 );
@@ -363,7 +363,8 @@ impl Device {
                 tracing::error!(
                     event = "guard_refused",
                     reason,
-                    "all packets are permitted until the kernel accepts the subscriber table"
+                    "all packets are permitted until the subscriber table can be loaded into the \
+                     kernel"
                 );
                 self.refused_by_kernel = Some(reason);
             }
@@ -399,8 +400,8 @@ impl Device {
                 address = %address.ip,
                 passes = %mac_text(passes),
                 refused = %mac_text(refused),
-                "two servers report different clients for {}; only the client with the most recent \
-                 transaction may use the address",
+                "two servers report different clients for {}; only the client that contacted a \
+                 server most recently may use the address",
                 address.ip
             ),
             OperatorReport::LeaseMoved { address, hardware, from, to } => tracing::info!(
@@ -420,7 +421,8 @@ impl Device {
             OperatorReport::Closed if self.kernel_fault().is_some() => {}
             OperatorReport::Closed => tracing::info!(
                 event = "guard_closed",
-                "a server has responded: only traffic from subscribers with a lease is permitted"
+                "a server has responded, so only traffic from subscribers with a lease is now \
+                 permitted"
             ),
             OperatorReport::Recovered { subscribers_len } => tracing::info!(
                 event = "table_recovered",

@@ -22,8 +22,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "address_conflict",
         "Two servers report different clients for the same address, usually after a network \
-         partition. The client with the most recent transaction may use the address. The other \
-         client is blocked until it sends a DHCP message.",
+         partition. The client that contacted a server most recently may use the address. The \
+         other client is blocked until it sends a DHCP message.",
     ),
     (
         "lease_moved",
@@ -33,24 +33,25 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "guard_opened",
         "The source guard is not filtering, because there was no saved subscriber table at \
-         startup, and no server has responded for 3 seconds. All packets are permitted. Check the \
-         route to the servers, and that they permit leasequeries from this machine. To keep \
+         startup, and no server has responded for 3 seconds. All packets are permitted. Check that \
+         the servers are reachable and that they permit leasequeries from this machine. To keep \
          filtering in this situation, set `when_no_server = \"closed\"` in relay.toml.",
     ),
     (
         "guard_closed",
-        "A DHCP server has responded after a `guard_opened` event, so the source guard is \
-         filtering packets again.",
+        "A DHCP server has responded, so the source guard is filtering packets again. It had been \
+         permitting all packets since the `guard_opened` event.",
     ),
     (
         "guard_refused",
-        "The kernel rejected the subscriber table; the log message shows the cause and the next \
-         step. All packets are permitted. The relay agent retries every 10 seconds.",
+        "The kernel rejected the subscriber table; the log message shows the cause and how to fix \
+         it. All packets are permitted until the table is loaded. The relay agent retries every 10 \
+         seconds.",
     ),
     (
         "guard_works_again",
-        "The kernel has accepted the subscriber table, after rejecting it earlier (see \
-         `guard_refused`).",
+        "The kernel has accepted the subscriber table, after rejecting it earlier (see the \
+         `guard_refused` event).",
     ),
     (
         "guard_damaged",
@@ -105,13 +106,15 @@ pub const EVENTS: &[(&str, &str)] = &[
     ("server_silent", "A DHCP server has not responded to any relayed message for 10 seconds."),
     (
         "leasequeries_ignored",
-        "A server answers DHCP, but not UDP leasequeries. Permit queries from this relay agent's \
-         giaddr on that server, and check the shared secret if one is required. Until then, if the \
-         subscriber table is lost, subscribers will be blocked until their next DHCP exchange.",
+        "A server answers DHCP requests, but not UDP leasequeries. Configure that server to permit \
+         queries from this relay agent's giaddr, and check the shared secret if one is required. \
+         Until then, if the subscriber table is lost, subscribers will be blocked until their next \
+         DHCP exchange.",
     ),
     (
         "server_answers_again",
-        "A DHCP server that had stopped responding (see `server_silent`) is responding again.",
+        "A DHCP server that had stopped responding (see the `server_silent` event) is responding \
+         again.",
     ),
     (
         "bulk_leasequery_failed",
@@ -131,9 +134,9 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "refused_packets_unknown",
-        "Cannot receive reports of blocked packets from the kernel; see the error. Subscribers \
-         that are missing from the subscriber table will be blocked until their next DHCP \
-         exchange.",
+        "The relay agent cannot receive the kernel's reports of blocked packets, so it cannot look \
+         up their senders by leasequery; see the error. Subscribers that are missing from the \
+         subscriber table will stay blocked until their next DHCP exchange.",
     ),
     (
         "table_changes_unknown",
@@ -157,8 +160,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "guard6_closed",
-        "A DHCPv6 server has responded after a `guard6_opened` event, so the source guard is \
-         filtering IPv6 packets again.",
+        "A DHCPv6 server has responded, so the source guard is filtering IPv6 packets again. It \
+         had been permitting all IPv6 packets since the `guard6_opened` event.",
     ),
     (
         "interface6_up",
@@ -179,8 +182,9 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "prefix_limit_reached",
         "No route was installed for a delegated prefix, because the `prefixes_max` or \
-         `prefixes_per_client` limit in relay.toml has been reached. Raise the limit, or set the \
-         same limit on the servers. This event is logged at most once every 10 seconds.",
+         `prefixes_per_client` limit in relay.toml has been reached. Raise the limit, or configure \
+         the DHCPv6 servers not to delegate more prefixes than the limit allows. This event is \
+         logged at most once every 10 seconds.",
     ),
     ("metrics_refused", "Cannot listen on the metrics address in relay.toml; see the error."),
     (

@@ -151,8 +151,8 @@ async fn follow_changes<F: Protocol, D: Requestor<F>>(
         event = "changes_not_followed",
         %server,
         error,
-        "this server does not support active leasequery; the relay agent will query each lease \
-         before it expires instead"
+        "this server does not support active leasequery; instead, the relay agent will check each \
+         lease with the server before the lease expires"
     );
 }
 

@@ -41,11 +41,12 @@ pub(crate) fn install() -> Result<PrometheusHandle, BuildError> {
     describe_counter!("leasehold_relay_asked_total", "Addresses looked up by leasequery.");
     describe_counter!(
         "leasehold_relay_address_conflicts_total",
-        "Leasequery replies that reported a different client for an address in use."
+        "Leasequery replies that showed a subscriber's address as leased to a different client."
     );
     describe_counter!(
         "leasehold_relay_refused_packets_total",
-        "Packets that the source guard dropped, or would have dropped in learn mode."
+        "Packets that the source guard dropped. Also counts packets that were permitted only \
+         because the guard is in `learn` (monitor-only) mode."
     );
     describe_gauge!(
         "leasehold_relay_server_silent",

@@ -60,8 +60,9 @@ pub(super) async fn bind(
         address,
         advice: match source.kind() {
             io::ErrorKind::PermissionDenied => {
-                "run as root, query over TCP, or set --source-port if the server can reply to a \
-                 port other than 67"
+                "listening on this port requires root privileges. Run as root, or query over TCP. \
+                 If the server can reply to a port other than 67, you can set --source-port \
+                 instead"
             }
             io::ErrorKind::AddrInUse => {
                 "a DHCP server or relay agent is using the port; query over TCP, or set \

@@ -101,9 +101,9 @@ table! {
          takes over once the client has been retrying for the time set in `cluster.takeover`.";
     /// The client has chosen another server.
     OtherServer => "other_server",
-        "The client selected another DHCP server, or is renewing its lease with one. If you do not \
-         operate that server, track it down by its IP address: it is a rogue DHCP server on this \
-         link.";
+        "The client selected another DHCP server, or is renewing its lease with one. If that \
+         server is not one of yours, it is a rogue DHCP server: use its IP address to track it \
+         down.";
     "recorded",
         "The client's release or decline was recorded. These message types do not require a reply.";
     /// The address for this client is being probed. An offer follows.
@@ -125,28 +125,31 @@ table! {
     NoAddress => "no_address",
         "All pools available to this client are exhausted. Add a pool, or run `leasehold lease \
          release ADDRESS --now` to free an address that is no longer in use. `leasehold wait list` \
-         shows the addresses that are in hold-down.";
+         shows the addresses that are temporarily withheld from clients.";
     /// The free addresses of the client's pools belong to another server.
     AddressesElsewhere => "addresses_elsewhere",
-        "All remaining free addresses in the pools belong to another server. If the cluster has a \
-         quorum, this server will receive a share of them within seconds, and the client's next \
-         attempt will succeed. If the problem persists, check `leasehold cluster status`.";
+        "Each server assigns addresses from its own share of the pools, and this server's share is \
+         used up. If the cluster has a quorum, this server will receive more addresses from \
+         another server within seconds, and the client's next attempt will succeed. If the problem \
+         persists, check `leasehold cluster status`.";
     /// The free addresses of the client's pools wait until a lost server can no longer promise
     /// them.
     AddressesWait => "addresses_wait",
-        "The remaining addresses in the pools are in hold-down, because an unreachable or removed \
-         server may have leased them. The hold-down lasts for at most `cluster.mclt` plus \
-         `cluster.margin` after contact with that server was lost. Bring that server back online \
-         or, if it is powered off, run `leasehold cluster resume`.";
+        "The remaining addresses in the pools are temporarily withheld, because an unreachable or \
+         removed server may have leased them. They are withheld for at most `cluster.mclt` plus \
+         `cluster.margin`, counted from the last contact with that server. To free them sooner, \
+         bring that server back online, or make sure that it is powered off and run `leasehold \
+         cluster resume`.";
     "unseen_promises",
-        "The address is in hold-down after a restore or a partner-down, because a former member \
-         may have leased it. The hold-down lasts for the maximum lease time. If the former members \
-         are powered off, run `leasehold cluster resume`.";
+        "The address is temporarily withheld, because a former member may have leased it. After \
+         the cluster is restored from a backup or a member is declared down, such addresses are \
+         withheld for the maximum lease time. To free them sooner, make sure that the former \
+         members are powered off, and run `leasehold cluster resume`.";
     /// This member is being drained, so it offers no addresses to new clients.
     Draining => "draining",
-        "This server is drained and makes no offers to new clients. Another server will answer the \
-         client's next attempt. If no other server is available, end the drain with `leasehold \
-         cluster undrain`.";
+        "This server has been drained for maintenance, so it makes no offers to new clients. \
+         Another server will answer the client's next attempt. If no other server is available, \
+         return this server to service with `leasehold cluster undrain`.";
     /// The subnet serves only clients with a reservation, and this one has none.
     NotKnown => "not_known",
         "Only clients with a reservation are served on this subnet (`clients.known_only`, or \
@@ -154,8 +157,9 @@ table! {
          identifiers exactly match the identifiers that the client sends.";
     /// The operator has blocked the client.
     Blocked => "blocked",
-        "An operator has blocked this client. Run `leasehold host show NAME` to see whether a note \
-         explains why. To unblock the client, run `leasehold host set NAME --blocked false`.";
+        "An operator has blocked this client. Run `leasehold host show NAME` to see whether the \
+         operator left a note. To unblock the client, run `leasehold host set NAME --blocked \
+         false`.";
     /// The client is in a class whose messages are ignored.
     IgnoredClass => "ignored_class",
         "The client matches a class that has `ignore = true`. If the client should not be in that \
@@ -170,8 +174,9 @@ table! {
          no pool. Add a pool or a reservation.";
     /// A host answered at every address that was probed for this client.
     AddressesInUse => "addresses_in_use",
-        "Every address tried for this client answered a ping, although none of them is leased. \
-         Look for `address_in_use` events, and find the hosts that are using these addresses.";
+        "Every address that the server tried to offer this client responded to a ping, although \
+         none of these addresses is leased. Look for `address_in_use` events, and find the hosts \
+         that are using these addresses.";
     /// The message is from a BOOTP client, without option 53, and the subnet does not serve these.
     Bootp => "bootp",
         "The client uses BOOTP, which is disabled on its subnet. To enable BOOTP, set \
@@ -184,30 +189,30 @@ table! {
     // Limits.
     /// The clients with this remote-id have all addresses that they may have.
     RemoteIdLimit => "remote_id_limit",
-        "The clients with this remote-id have reached the `clients.addresses_per_remote_id` limit. \
-         Release one of their leases, or raise the limit.";
+        "The clients that share this client's remote-id (option 82) have reached the \
+         `clients.addresses_per_remote_id` limit. Release one of their leases, or raise the limit.";
     /// The clients of this circuit have all addresses that they may have.
     CircuitIdLimit => "circuit_id_limit",
         "The clients on this subscriber line have reached the `clients.addresses_per_circuit_id` \
-         limit. The default limit is half of the addresses in the pools, but at least 16 and at \
-         most 128. Release one of the line's leases, or raise the limit. If the relay agent sends \
-         no circuit-id, set `clients.addresses_per_remote_id` instead.";
+         limit. The default limit is half of the addresses in the pools, with a minimum of 16 and \
+         a maximum of 128. Release one of the line's leases, or raise the limit. If the relay \
+         agent sends no circuit-id, set `clients.addresses_per_remote_id` instead.";
     /// The hardware address has all addresses that it may have with different client identifiers.
     HardwareLimit => "hardware_limit",
-        "This MAC address has reached the `clients.addresses_per_mac` limit by using different \
-         client identifiers. The default limit is 64, or 4 when fewer than 20% of the pool \
-         addresses are free. If the client identifiers all belong to one client, set \
-         `clients.ignore_client_id`. Otherwise, raise the limit.";
+        "The device with this MAC address has obtained leases under several client identifiers, \
+         and has reached the `clients.addresses_per_mac` limit. The default limit is 64, or 4 when \
+         fewer than 20% of the pool addresses are free. If the client identifiers all belong to \
+         one client, set `clients.ignore_client_id`. Otherwise, raise the limit.";
     /// The clients of this class have all addresses that they may have.
     ClassLimit => "class_limit",
-        "The client's class has reached its `addresses` limit. Release a lease in that class, or \
-         raise the limit.";
+        "The client's class has reached the lease limit in its `addresses` setting. Release a \
+         lease in that class, or raise the limit.";
     /// The client or its circuit has declined the permitted number of addresses.
     DeclineLimit => "decline_limit",
-        "The client or its subscriber line has reached the limit on declined addresses. The \
-         client gets another address, but the declined address is not quarantined and may be \
-         assigned to other clients. Find the hosts that are using addresses without a lease, or \
-         check whether the client is faulty.";
+        "The client or its subscriber line has declined too many addresses. The client will get \
+         another address, but the declined address is not quarantined and may be assigned to other \
+         clients. Find the hosts that are using addresses without a lease, or check whether the \
+         client is faulty.";
     /// One client sent too many messages.
     ClientRate => "client_rate",
         "The client is exceeding the per-client rate limit (`rates.client`, set for the subnet or \
@@ -250,23 +255,23 @@ table! {
     UnknownClient => "unknown_client",
         "The client is renewing or releasing an address for which it has no lease in this cluster. \
          A DHCP server outside the cluster may hold the lease. If there is no such server, set \
-         `clients.authoritative = \"clients\"`, so that the client requests a new address \
-         immediately.";
+         `clients.authoritative = \"clients\"`. The cluster will then reject such renewals, and \
+         the client will request a new address immediately.";
     /// The address does not belong on the link, and another server may know more.
     NotAuthoritative => "not_authoritative",
-        "The client is requesting an address from another network, and `clients.authoritative = \
-         \"no\"` prevents a DHCPNAK. If there is no other DHCP server on this link, change the \
-         setting to `\"link\"`.";
+        "The client is requesting an address from another network. No DHCPNAK was sent, because \
+         `clients.authoritative` is `\"no\"`. If there is no other DHCP server on this link, \
+         change the setting to `\"link\"`.";
     /// The message lacks the address that its type needs.
     NoRequestedAddress => "no_requested_address",
-        "The message is missing an address that is required for this message type. The client is \
-         faulty, and should start over with a DHCPDISCOVER.";
+        "The message does not specify the client's IP address, which is required for this message \
+         type. The client is faulty, and should start over with a DHCPDISCOVER.";
     /// A DHCPRELEASE or DHCPDECLINE did not come from the client that has the address, or not from
     /// its place.
     NotFromClient => "not_from_client",
-        "A release or decline for this client's address was ignored, because it did not come from \
-         the subscriber line or source address that the lease belongs to. If the client has moved, \
-         it will get a new address on its next request.";
+        "A message that releases or declines this client's address was ignored, because its \
+         subscriber line or source address does not match the lease. If the client has moved, it \
+         will get a new address on its next request.";
     "held_by_another",
         "The address is leased to another client; `leasehold lease show ADDRESS` identifies that \
          client. If this client was sent a DHCPNAK, it will request a new address. If the address \
@@ -275,7 +280,7 @@ table! {
     "not_yet_free",
         "The address was recently leased to another client. Either that client may still be using \
          it, or some servers have not yet confirmed that the lease has ended. `leasehold lease \
-         show ADDRESS` shows how long the address will be held and how to free it.";
+         show ADDRESS` shows how long the address will remain unavailable and how to free it.";
     "reserved_for_another",
         "The address is reserved for another client. If it is meant for this client, correct the \
          reservation's identifier.";
@@ -284,11 +289,11 @@ table! {
          The quarantine ends after the time set in `lease.quarantine`, or when you run `leasehold \
          lease release ADDRESS`.";
     "not_owner",
-        "The address now belongs to another server. The client will be offered a different address \
-         when it retries. No action is needed.";
+        "Another server in the cluster is now responsible for assigning this address. The client \
+         will be offered a different address when it retries. No action is needed.";
     "disowned",
-        "The address is being transferred between servers. The client will be offered a different \
-         address when it retries. No action is needed.";
+        "Responsibility for this address is being transferred to another server in the cluster. \
+         The client will be offered a different address when it retries. No action is needed.";
     "no_such_binding",
         "The client released an address that it no longer holds. No action is needed.";
     "promised_since",
@@ -298,7 +303,7 @@ table! {
     // DHCPNAK.
     "the client is blocked",
         "An operator has blocked this client, so its lease will not be renewed. Run `leasehold \
-         host show NAME` to see whether a note explains why.";
+         host show NAME` to see whether the operator left a note.";
     "an address of its own waits for the client",
         "A different address is reserved for this client. The client was sent a DHCPNAK and will \
          request the reserved address. No action is needed.";
@@ -309,10 +314,10 @@ table! {
         "The client requested an address other than the one assigned to it. The client was sent a \
          DHCPNAK and will start over with a DHCPDISCOVER. No action is needed.";
     "the client has no address here",
-        "The client tried to renew an address for which it has no lease. With \
-         `clients.authoritative = \"clients\"`, this cluster assumes that no other DHCP server \
-         could have granted one. The client was sent a DHCPNAK and will request a new address. No \
-         action is needed.";
+        "The client tried to renew an address for which it has no lease. Because \
+         `clients.authoritative = \"clients\"` is set, this cluster assumes that the client has no \
+         lease from any other DHCP server either. The client was sent a DHCPNAK and will request a \
+         new address. No action is needed.";
     "the address is not for clients of this class",
         "The address is in a pool that is restricted to other client classes. The client was sent \
          a DHCPNAK and will request a new address. If the client should keep this address, compare \
@@ -322,13 +327,13 @@ table! {
          or a cluster member. The client was sent a DHCPNAK and will request a new address. No \
          action is needed.";
     "another client has the address",
-        "The client tried to renew an address that was assigned to another client after `cluster \
-         resume`. The client was sent a DHCPNAK and will request a new address. No action is \
-         needed.";
+        "The client tried to renew an address that now belongs to another client. The address was \
+         reassigned after an operator ran `cluster resume`. The client was sent a DHCPNAK and will \
+         request a new address. No action is needed.";
     "the server of the offer does not answer",
-        "The client accepted an offer from a server that has since stopped serving. The client was \
-         sent a DHCPNAK on behalf of that server and will start over with a DHCPDISCOVER. No \
-         action is needed.";
+        "The client accepted an offer from a server that has since stopped serving clients. The \
+         client was sent a DHCPNAK on behalf of that server and will start over with a \
+         DHCPDISCOVER. No action is needed.";
     "the offer has run out",
         "The offer expired, and the address was offered to another client. This client was sent a \
          DHCPNAK and will start over with a DHCPDISCOVER. If this happens often, look for delays \
@@ -337,35 +342,35 @@ table! {
     // The state of the member.
     "silent_starting",
         "The server has just started and has not connected to the other members yet. The other \
-         servers answer its clients in the meantime. If this persists, run `leasehold status` for \
-         advice.";
+         servers are serving its clients in the meantime. If this persists, run `leasehold status` \
+         for advice.";
     "silent_no_quorum",
-        "The server has been without a quorum for so long that it may no longer grant leases. \
-         Start or reconnect another member. If the other members are permanently lost, run \
+        "The server has been without a quorum for so long that it is no longer allowed to grant \
+         leases. Start or reconnect another member. If the other members are permanently lost, run \
          `leasehold cluster partner-down`.";
     "silent_returning",
         "The server has reconnected to the cluster and is replicating the leases that it granted \
-         while isolated. It will resume service within seconds.";
+         while it was disconnected. It will resume service within seconds.";
     "silent_not_voter",
         "The server has just joined the cluster and is still copying the lease database. The other \
-         servers answer its clients in the meantime.";
+         servers are serving its clients in the meantime.";
     "silent_disk_slow",
-        "The server's disk writes are stalled. The other servers answer its clients in the \
+        "The server's disk writes are stalled. The other servers are serving its clients in the \
          meantime. Check the disk.";
     "silent_disk_failed",
-        "The server's disk writes are failing. The other servers answer its clients in the \
+        "The server's disk writes are failing. The other servers are serving its clients in the \
          meantime. If the disk is full, free some space, and the server will resume service. \
          Otherwise, repair the disk and restart the server.";
     "silent_replaced",
-        "This member is no longer part of the cluster, because of a removal, a partner-down or a \
-         restore. To add it back, run `leasehold cluster rejoin`.";
+        "This member is no longer part of the cluster. Either it was removed or declared down, or \
+         the cluster was restored from a backup. To add the member back, run `leasehold cluster \
+         rejoin`.";
     "silent_state_differs",
         "This member's database is inconsistent with the rest of the cluster. To recover the \
          member, run `leasehold cluster rejoin`.";
     "not_while_isolated",
-        "The server has no quorum, so it cannot tell whether the address has been reassigned. The \
-         client will be assigned a different address, or can obtain this address once the quorum \
-         is restored.";
+        "The server has no quorum, so it cannot tell whether the address has been reassigned. \
+         Until the quorum is restored, the client can only be assigned a different address.";
     "no_authority",
         "The server has no quorum and cannot grant more leases. Start or reconnect another member.";
     /// The command could not be proposed, or its outcome is unknown.
@@ -381,10 +386,11 @@ table! {
     // The network between server and client.
     /// The message has a giaddr, but its sender is no permitted relay agent.
     RelayNotPermitted => "relay_not_permitted",
-        "The message appears to be relayed, but did not come from a permitted relay agent. Its \
-         source address is either missing from `clients.permitted_relays`, or is a pool address \
-         that is not listed in `routers` or `relays`. If the relay agent is legitimate, add it to \
-         the appropriate list. Otherwise, find the host that is forging messages.";
+        "The message appears to be relayed, but did not come from a permitted relay agent. If the \
+         sender is a legitimate relay agent and `clients.permitted_relays` is set, add the \
+         sender's address to that list. If that list is not set, the sender was rejected because \
+         its address is in a pool: add the address to the subnet's `routers` or `relays` setting. \
+         If the sender is not a relay agent, it is forging messages.";
     /// This member has no interface on the link to which the reply must go.
     NoPath => "no_path",
         "The reply has to be sent directly on the client's link, but this server is not configured \
@@ -393,8 +399,8 @@ table! {
     /// The system refused to send the reply.
     SendFailed => "send_failed",
         "The reply could not be sent. Check the server's routes and firewall. The error \"host \
-         unreachable\" means that too many replies are queued waiting for ARP to resolve a host or \
-         gateway.";
+         unreachable\" means that too many replies are queued while the kernel waits for an ARP \
+         response from a host or gateway.";
 
     // Messages that cannot be answered.
     /// The message has neither a client identifier nor a hardware address.
@@ -403,7 +409,8 @@ table! {
          faulty.";
     /// A message type that no server answers, or an unknown one.
     UnexpectedType => "unexpected_type",
-        "DHCP servers do not answer this message type. The sender is faulty or not a DHCP client.";
+        "DHCP servers do not answer this message type. The sender is either faulty or not a DHCP \
+         client.";
     /// It is a reply, not a request.
     NotRequest => "not_request",
         "The message is a DHCP reply, not a request. A misconfigured relay agent or server is \
@@ -468,21 +475,21 @@ table! {
          Virtual Subnet Selection (VSS) type.";
     /// A leasequery has a dialect that is switched off.
     QueryDialect => "query_dialect",
-        "The query uses a leasequery dialect (protocol variant) that is disabled. To enable the \
-         dialect, add it to `leasequery.dialects`.";
+        "The query uses a variant of the leasequery protocol that is disabled on this server. To \
+         enable the variant, add it to `leasequery.dialects`.";
     /// This member knows that its ledger lacks leases.
     QueryDataIncomplete => "query_data_incomplete",
         "The member is rebuilding a damaged database or has just joined the cluster. It will \
          answer leasequeries once it has caught up. Until then, query another server.";
     /// One requestor sent too many leasequeries, and others wait.
     QueryFlood => "query_flood",
-        "Some of this requestor's leasequeries were dropped, because it is sending so many that \
-         other requestors are being delayed.";
+        "This requestor is sending so many leasequeries that other requestors are being delayed, \
+         so some of its queries were dropped.";
     "query_authentication_missing",
         "The leasequery is not authenticated, but `leasequery.authentication_required` is set.";
     "query_authentication_method",
         "The leasequery uses an unsupported authentication method. Configure the requestor to use \
-         `delayed` or `token` authentication.";
+         one of the RFC 3118 methods: `delayed` or `token`.";
     "query_authentication_secret",
         "The leasequery uses a secret ID that does not exist or is not assigned to this requestor. \
          Check the `[[leasequery.secret]]` entries and the requestor's `secret_ids` setting.";
@@ -499,9 +506,9 @@ table! {
     // Only in DHCPv6. Most of these also explain a status in a reply.
     /// All prefixes of the client's pools are delegated.
     NoPrefix => "no_prefix",
-        "All prefixes in the client's pools are either delegated or being held for the subscriber \
-         lines that last used them (the `hold` setting). Add a `[[prefix_pool]]` to the subnet's \
-         `prefix_pools`.";
+        "All prefixes in the client's pools are either delegated or temporarily reserved for their \
+         previous subscribers (see the pool's `hold` setting). Define another `[[prefix_pool]]`, \
+         and add it to the subnet's `prefix_pools` list.";
     /// The free prefixes overlap leases of another length.
     PrefixesOverlap => "prefixes_overlap",
         "The pool's delegated prefix length has changed, and its new prefixes overlap old ones \
@@ -512,28 +519,31 @@ table! {
         "The subscriber line has reached the `clients6.prefixes_per_line` or \
          `clients6.addresses_per_line` limit. The defaults are 4 prefixes and 128 addresses. \
          Release one of the line's leases, or raise the limit. If the subscriber's router was \
-         replaced, set `clients6.identify_by` to identify clients by line.";
+         replaced, set `clients6.identify_by` to identify clients by subscriber line, so that a \
+         new router takes over the old router's leases.";
     /// The message has more IAs of one type than get a lease.
     TooManyIas => "too_many_ias",
-        "The client requested more addresses or prefixes than allowed. The limit is 4 of each, or \
-         one of each if `clients6.identify_by` selects an identifier other than the DUID. Identity \
-         associations (IAs) beyond the limit get no lease. Configure the client to request fewer \
-         IAs.";
+        "The client requested more addresses or prefixes than allowed. A client that is identified \
+         by its DUID may have 4 addresses and 4 prefixes. A client that is identified in another \
+         way (see `clients6.identify_by`) may have only one of each. Identity associations (IAs) \
+         beyond the limit get no lease. Configure the client to request fewer IAs.";
     /// The client names a lease of another link.
     NotOnLink => "not_on_link",
         "The client has an address or prefix from another link, most likely because it has moved. \
-         The client will be assigned a new lease. If it has not moved, give all subnets on its \
-         link the same `network` setting, and check whether another device is using the same DUID.";
+         The client will be assigned a new lease. If it has not moved, check that all subnets on \
+         its link have the same `network` setting, and that no other device is using the same \
+         DUID.";
     /// No member has promised the lease to this client.
     NoBinding => "no_binding",
         "The client is renewing or releasing an address or prefix for which it has no lease in \
-         this cluster. The client will be assigned a new lease if necessary. After a migration, \
-         `leasehold lease import` lets clients keep their leases.";
+         this cluster. The client will be assigned a new lease if necessary. If you have migrated \
+         from another DHCP server, run `leasehold lease import` so that clients can keep their \
+         leases.";
     /// Another member may know the lease.
     LeaseUncertain => "lease_uncertain",
         "This server has no record of the client's lease, but another server may have granted it. \
-         The client can keep the lease until it expires. Bring the other server back online or, if \
-         it is powered off, run `leasehold cluster resume`.";
+         The client can keep the lease until it expires. Either bring the other server back \
+         online, or make sure that it is powered off and run `leasehold cluster resume`.";
     /// Another lease is reserved for the client than the one that it renews.
     ReservedInstead => "reserved_instead",
         "A different address or prefix is reserved for this client. The server assigned the \
@@ -547,14 +557,14 @@ table! {
     Relay6NotPermitted => "relay6_not_permitted",
         "A Relay-forward message came from an address that is not permitted to relay. If \
          `clients6.permitted_relays` is set, only the listed addresses are permitted; otherwise, \
-         link-local and leased addresses are rejected. Add the relay agent to that list, or find \
-         the host that is forging messages.";
+         link-local and leased addresses are rejected. If the sender is a legitimate relay agent, \
+         add it to `clients6.permitted_relays`. If not, it is forging messages.";
     /// A client has sent to the address of this member.
     ClientUnicast => "client_unicast",
         "The client sent its message by unicast instead of multicasting it to ff02::1:2, so the \
-         server cannot determine the client's link. If a previous server told the client to use \
-         unicast, the client will be answered when it rebinds. If the sender is a load generator, \
-         configure it to act as a relay agent.";
+         server cannot determine the client's link. If the client's previous DHCPv6 server told it \
+         to use unicast, the client will get a reply once it multicasts a Rebind. If the sender is \
+         a load generator, configure it to act as a relay agent.";
     /// The relay layers do not fit into a lease.
     RelayDataTooLong => "relay_data_too_long",
         "The relay agents' headers and identifiers exceed 1,000 octets in total, so they cannot \
@@ -575,17 +585,18 @@ table! {
     /// The client may not choose the address that it reports.
     RegistrationRefused => "registration_refused",
         "The client's address registration was rejected for one of these reasons: the address is \
-         already leased, it differs from the message's source address, or it is outside both the \
-         client's link and its delegated prefix. If routers advertise the address's prefix on the \
-         link, add that prefix as a `[[subnet6]]` in the link's shared network.";
+         already leased, it differs from the message's source address, or it belongs neither to a \
+         subnet on the client's link nor to the client's delegated prefix. If routers advertise \
+         the address's prefix on the link, add that prefix as a `[[subnet6]]` in the link's shared \
+         network.";
     /// A registration needs the log.
     RegistrationWithoutQuorum => "registration_without_quorum",
         "The server has no quorum, so it cannot record the address that the client is registering. \
          The client can still use the address. Start or reconnect another member.";
     "option_malformed",
-        "A DUID, an IA, or an option that identifies the subscriber line or VPN has an invalid \
-         length or value. The client or its relay agent is faulty: inspect the message with \
-         tcpdump.";
+        "One of these parts of the message has an invalid length or value: a DUID, an identity \
+         association (IA), or an option that identifies the subscriber line or VPN. The client or \
+         its relay agent is faulty: inspect the message with tcpdump.";
     "option_repeated",
         "The message contains a duplicate Client Identifier, Server Identifier or Relay Message \
          option. The client or its relay agent is faulty.";

@@ -82,8 +82,11 @@ mod tests {
         assert_eq!(refusal(LINEAGE), None);
         for (lineage, words) in [
             (Lineage { cluster: 8, ..LINEAGE }, "/data/1 and /data/2 belong to different clusters"),
-            (Lineage { epoch: 1, ..LINEAGE }, "/data/1 (epoch 0) and /data/2 (epoch 1) were"),
-            (Lineage { draw: 2, ..LINEAGE }, "separated by a partner-down"),
+            (
+                Lineage { epoch: 1, ..LINEAGE },
+                "/data/1 (cluster generation 0) and /data/2 (cluster generation 1) diverged",
+            ),
+            (Lineage { draw: 2, ..LINEAGE }, "diverged when `cluster partner-down`"),
         ] {
             assert!(refusal(lineage).is_some_and(|text| text.contains(words)), "{words}");
         }

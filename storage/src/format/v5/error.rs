@@ -28,8 +28,8 @@ pub enum MigrationError {
     /// A part of a data directory is missing, truncated or damaged.
     #[error(
         "{} is damaged: {reason}. If this directory is a copy, copy it from the original again. If \
-         the machine crashed, start and stop the member once with the release that wrote the data. \
-         Otherwise, leave this directory out of the restore",
+         the machine crashed, start the member with the release that wrote the data, and then stop \
+         it cleanly. Otherwise, leave this directory out of the restore",
         path.display()
     )]
     Damaged {
@@ -50,8 +50,8 @@ pub enum MigrationError {
     },
     /// The data directory has another format.
     #[error(
-        "{} is not in format 5, and only format 5 data directories can be restored; to use this \
-         directory, start the member with `leasehold serve` instead",
+        "{} is not in format 5 (the old data format), so it cannot be restored with this command; \
+         to use this directory, start the member with `leasehold serve` instead",
         path.display()
     )]
     OtherFormat {
@@ -98,9 +98,10 @@ pub enum MigrationError {
     },
     /// A partner-down or a restore separated the members.
     #[error(
-        "{} (epoch {}) and {} (epoch {}) were separated by a partner-down or a restore; omit the \
-         directory of the member that was declared down. To keep that member's most recent leases, \
-         first transfer them with `cluster join`, using the release that wrote the data",
+        "{} (cluster generation {}) and {} (cluster generation {}) diverged when `cluster \
+         partner-down` or `cluster restore` was run; omit the directory of the member that was \
+         declared down. To keep that member's most recent leases, first run `cluster join` on that \
+         member, using the release that wrote the data",
         .first.0.display(),
         .first.1,
         .second.0.display(),

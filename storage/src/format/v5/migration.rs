@@ -93,7 +93,8 @@ impl Migration {
         let journal_records =
             ledger.merge_journals(journals, now).map_err(|(position, number)| {
                 let reason = format!(
-                    "the journal records before record {number} are missing from the Raft log"
+                    "the lease changes that precede journal record {number} are missing from the \
+                     Raft log"
                 );
                 MigrationError::damaged(&stopped[position].path, reason)
             })?;

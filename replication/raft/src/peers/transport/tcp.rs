@@ -551,7 +551,7 @@ pub(crate) fn take_frame(
     }
     let version = Version(body.get_u8());
     if !encoding::readable().contains(&version) {
-        return Err(Malformed { what: "frame (its version is not supported)" });
+        return Err(Malformed { what: "frame: unsupported version" });
     }
     let kind = body.get_u8();
     let sequence = body.get_u64();

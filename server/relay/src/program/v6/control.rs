@@ -62,9 +62,9 @@ fn status([no_lease, dhcp, discovery, looped, frames]: [u64; 5], device: &Device
             guard_state("guard6", modes, device.kernel_fault.as_deref(), recovery, "")
         ),
         format!(
-            "refused6     {no_lease} packets without a lease, {dhcp} forged DHCPv6 messages, \
-             {discovery} forged neighbor discovery messages, {looped} packets to the sender's own \
-             prefix, {frames} frames from other VLANs"
+            "refused6     {no_lease} packets from hosts without a lease, {dhcp} forged DHCPv6 \
+             messages, {discovery} forged neighbor discovery messages, {looped} packets to the \
+             sender's own prefix, {frames} frames from other VLANs"
         ),
         format!("relayed6     {} messages, {dropped} dropped{reasons}", counters.relayed),
     ];

@@ -110,7 +110,7 @@ impl Relay for Device6 {
                     duid = mac_text(&lease.duid),
                     interface = self.settings.interface(lease.at.interface).name,
                     "no route was installed for the delegated prefix; raise prefixes_max or \
-                     prefixes_per_client"
+                     prefixes_per_client in relay.toml"
                 ),
             }
         }

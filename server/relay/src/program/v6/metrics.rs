@@ -19,7 +19,8 @@ pub(crate) fn describe() {
     describe_counter!("leasehold_relay_asked6_total", "IPv6 addresses looked up by leasequery.");
     describe_counter!(
         "leasehold_relay_refused_packets6_total",
-        "IPv6 packets that the source guard dropped, or would have dropped in learn mode."
+        "IPv6 packets that the source guard dropped. Also counts packets that were permitted only \
+         because the guard is in `learn` (monitor-only) mode."
     );
     describe_gauge!(
         "leasehold_relay_open6",

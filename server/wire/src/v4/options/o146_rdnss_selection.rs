@@ -12,7 +12,8 @@ use std::net::Ipv4Addr;
 const PREFERENCES: [(u8, &str); 3] = [(0, "medium"), (1, "high"), (3, "low")];
 
 pub(crate) static RDNSS_SELECTION: Structure = Structure {
-    wanted: "an RDNSS selection such as `high 192.0.2.1 0.0.0.0 corp.example`",
+    wanted: "a preference followed by two DNS server addresses and a list of domains, such as \
+             `high 192.0.2.1 0.0.0.0 corp.example`",
     is_list: false,
     read: |value| {
         let mut reader = Reader::new(value);

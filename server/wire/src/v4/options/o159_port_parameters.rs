@@ -11,7 +11,7 @@ const PORT_BITS: u32 = 16;
 const OFFSET_MAX: u32 = 15;
 
 pub(crate) static PORT_PARAMETERS: Structure = Structure {
-    wanted: "an offset and a port set such as `6 52/8`",
+    wanted: "a PSID offset followed by a port set ID and its length, such as `6 52/8`",
     is_list: false,
     read: |value| {
         let mut reader = Reader::new(value);

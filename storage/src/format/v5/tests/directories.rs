@@ -65,7 +65,7 @@ fn the_marks_of_another_cluster_or_epoch_are_refused() {
         refusal(&store)
     };
     assert!(mark(cluster + 1, 0).contains("2/data belong to different clusters"));
-    assert!(mark(cluster, 1).contains("2/data (epoch 1) were separated"));
+    assert!(mark(cluster, 1).contains("2/data (cluster generation 1) diverged"));
     write(&store, 2, "marks", b"mark/lineage", None);
     assert!(refusal(&store).contains("2/data never joined"));
 }
