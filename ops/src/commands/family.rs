@@ -45,8 +45,8 @@ impl Family {
 
 #[derive(Clone, Copy, Debug, Default, Args)]
 pub(crate) struct FamilyArgument {
-    /// The address family. Default: ipv6 if another argument is an IPv6 address or a DUID,
-    /// otherwise ipv4
+    /// The address family. The default is ipv6 if you specify an IPv6 address or a DUID, and ipv4
+    /// otherwise
     #[arg(long, value_enum)]
     family: Option<Family>,
 }
@@ -63,7 +63,8 @@ impl FamilyArgument {
         let more = if page.next.is_some() { " or more" } else { "" };
         if let count @ 1.. = page.items.len() {
             eprintln!(
-                "IPv6 {what} are not shown ({count}{more}): add --family ipv6 or --family all"
+                "{count}{more} IPv6 {what} are not shown; to see them, add --family ipv6 or \
+                 --family all"
             );
         }
     }

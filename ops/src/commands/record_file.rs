@@ -77,9 +77,7 @@ impl InputFile {
         });
         // A reader that has failed must not look like the end of the file.
         let failure = iter::once_with(|| reader.join().err()).flatten();
-        Ok(records
-            .into_iter()
-            .chain(failure.map(|_| Err(anyhow!("the file could not be read to the end")))))
+        Ok(records.into_iter().chain(failure.map(|_| Err(anyhow!("cannot read the entire file")))))
     }
 
     /// Opens the file. A pipe can be read only once, so it is kept in memory.

@@ -19,7 +19,8 @@ use tokio::signal::unix::{SignalKind, signal};
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
     /// Path to member.toml. Environment variables of the form `LEASEHOLD_<SECTION>__<KEY>` override
-    /// the settings in the file, or can replace the file entirely
+    /// the settings in the file. The file is optional if the environment provides all required
+    /// settings
     #[arg(long, value_name = "FILE", required = ConfigSource::new(None).is_empty())]
     config: Option<PathBuf>,
     /// Stop when standard input is closed, so that members do not outlive their parent process

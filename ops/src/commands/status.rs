@@ -30,7 +30,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
             listing.finish()?;
         }
     }
-    ensure!(verdict.all_served || !arguments.check, "not all clients are served");
+    ensure!(verdict.all_served || !arguments.check, "some clients cannot be served");
     Ok(())
 }
 

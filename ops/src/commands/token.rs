@@ -35,14 +35,15 @@ pub(crate) enum Command {
 pub(crate) struct NewArguments {
     /// The token name, shown in listings and in the log
     name: String,
-    /// The token's role. Each role includes the permissions of the roles listed before it
+    /// The token's role. The roles are listed from least to most privileged, and each includes the
+    /// permissions of the previous role
     #[arg(long, value_enum)]
     role: Permission,
     /// The token's lifetime, such as 90d. Default: the token never expires
     #[arg(long, value_name = "DURATION", value_parser = ops_config::value::duration)]
     expires: Option<u32>,
-    /// Allow the token to change only subnets with this label, and the host reservations and leases
-    /// in those subnets
+    /// Limit the token's write access to subnets with this label, including their host reservations
+    /// and leases
     #[arg(long)]
     label: Option<String>,
     /// Write a connection profile to this file instead of printing the secret. The profile contains
@@ -101,7 +102,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
             print(&adoption.adopted, &arguments.output)?;
             if !adoption.left.is_empty() {
                 bail!(
-                    "these tokens were not moved into the cluster database:\n  {}",
+                    "the following tokens were not moved into the cluster database:\n  {}",
                     adoption.left.join("\n  ")
                 );
             }

@@ -11,8 +11,8 @@ use ops_api::waits::{WAITS_PATH, WAITS6_PATH, Wait};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// List the hold-downs (periods during which addresses cannot be assigned), showing when each
-    /// expires and the command that ends it early
+    /// List the addresses that are temporarily withheld from clients. Each entry shows when the
+    /// addresses will become available, and the command that makes them available sooner
     List(ListArguments),
 }
 
@@ -33,7 +33,7 @@ pub(crate) fn run(Command::List(arguments): Command) -> Result<()> {
         |out| pages::for_each::<Wait>(&api, WAITS_PATH, "", |page| out.page(&page.items)),
         |out| pages::for_each::<Wait>(&api, WAITS6_PATH, "", |page| out.page(&page.items)),
     )?;
-    arguments.family.note_omitted(&api, "waits", WAITS6_PATH, "");
+    arguments.family.note_omitted(&api, "entries", WAITS6_PATH, "");
     Ok(())
 }
 
@@ -41,7 +41,10 @@ pub(crate) fn run(Command::List(arguments): Command) -> Result<()> {
 pub(crate) fn text(wait: &Wait) -> String {
     let Wait { kind, scope, command, statement, .. } = wait;
     let until = wait.until.map(|until| format!(" until {}", date(until))).unwrap_or_default();
-    format!("{kind}: on hold{until}: {scope}. If {statement}, run `{command}`")
+    format!(
+        "{kind}: the following cannot be assigned{until}: {scope}. If {statement}, you can lift \
+         this restriction by running `{command}`"
+    )
 }
 
 impl Row for Wait {

@@ -47,9 +47,9 @@ struct ClientArguments {
     /// Diagnose the clients with this subscriber-id
     #[arg(long, value_name = "TEXT|0xHEX")]
     subscriber_id: Option<String>,
-    /// Diagnose the client that has leased or requested this address, or a prefix containing it. If
-    /// you specify a relay agent's address, the command shows messages from that relay agent that
-    /// could not be decoded
+    /// Diagnose the client that has leased or requested this address (or a prefix that contains
+    /// it). If you specify a relay agent's address, the command instead lists malformed messages
+    /// received from that relay agent
     #[arg(long, value_parser = first_address)]
     ip: Option<IpAddr>,
 }

@@ -272,7 +272,7 @@ impl DemoConcentrator {
         self.stop();
         output(self.device.command().arg(&self.program).arg("unguard"), "leasehold-relay unguard")?;
         fs::remove_dir_all(self.state_dir())
-            .context("cannot delete the concentrator's state directory")
+            .context("cannot delete the relay agent's state directory")
     }
 
     /// Runs a command of `leasehold-relay` and returns what it prints.

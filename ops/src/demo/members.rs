@@ -219,7 +219,7 @@ pub(super) fn free_sockets6(addresses: Option<[Ipv6Addr; 2]>) -> Result<[SocketA
 fn free_tcp_port(wanted: u16) -> Result<u16> {
     let socket = TcpListener::bind((Ipv4Addr::LOCALHOST, wanted))
         .or_else(|_| TcpListener::bind((Ipv4Addr::LOCALHOST, 0)))
-        .context("the loopback interface has no free port")?;
+        .context("cannot find a free port on the loopback interface")?;
     Ok(socket.local_addr().context("cannot determine the local address of a socket")?.port())
 }
 
@@ -230,7 +230,8 @@ fn free_dhcp_port(addresses: [IpAddr; 2]) -> Result<u16> {
     const ATTEMPTS: u32 = 20;
     for _ in 0..ATTEMPTS {
         let socket = UdpSocket::bind((addresses[0], 0));
-        let socket = socket.with_context(|| format!("{} has no free port", addresses[0]))?;
+        let socket =
+            socket.with_context(|| format!("cannot find a free port on {}", addresses[0]))?;
         let port =
             socket.local_addr().context("cannot determine the local address of a socket")?.port();
         let is_free = |address| TcpListener::bind((address, port)).is_ok();
@@ -238,7 +239,7 @@ fn free_dhcp_port(addresses: [IpAddr; 2]) -> Result<u16> {
             return Ok(port);
         }
     }
-    bail!("{addresses:?} have no port that is free for both UDP and TCP")
+    bail!("cannot find a port that is free for both UDP and TCP on {addresses:?}")
 }
 
 fn member_toml(

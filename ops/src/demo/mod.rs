@@ -104,7 +104,7 @@ pub(crate) fn run(plan: &Plan) -> Result<()> {
     let mut concentrator = match DemoConcentrator::new(members.directory()) {
         Ok(concentrator) => Some(concentrator),
         Err(error) => {
-            println!("skipped     the access concentrator: {error:#}");
+            println!("skipped     the IP source guard demonstration: {error:#}");
             None
         }
     };
@@ -119,7 +119,10 @@ pub(crate) fn run(plan: &Plan) -> Result<()> {
         Some(concentrator) => {
             concentrator.servers6.extend(servers6.iter().flatten());
             concentrator.start(&servers)?;
-            println!("started     the access concentrator between the clients and the servers");
+            println!(
+                "started     a relay agent with IP source guard between the clients and the \
+                 servers"
+            );
             DemoClients::on_link(concentrator.client_link()?, &servers, plan.clients)?
         }
         None => DemoClients::behind_relay(GIADDR, &servers, plan.clients)?,
@@ -146,7 +149,7 @@ pub(crate) fn run(plan: &Plan) -> Result<()> {
     while !stop.load(Ordering::Relaxed) && !over() {
         std::thread::sleep(POLL);
     }
-    println!("stopping    the members");
+    println!("stopping    all cluster members");
     Ok(())
 }
 
@@ -160,26 +163,29 @@ fn replace_concentrator(
     let Some(host) = clients.lease(HOST) else {
         return Ok(()); // Fewer clients were wanted.
     };
-    ensure!(concentrator.passes(host)?, "{host} has a lease, but is blocked");
+    ensure!(
+        concentrator.passes(host)?,
+        "traffic from {host} was blocked, even though the address is leased"
+    );
     println!("allowed     traffic from {host}, which has a lease");
     let (by_hand, passes) = concentrator.passes_by_hand()?;
-    ensure!(!passes, "{by_hand} has no lease, but is not blocked");
+    ensure!(!passes, "traffic from {by_hand} was allowed, even though the address is not leased");
     println!("blocked     traffic from {by_hand}, a manually configured address that has no lease");
     let before = concentrator.ask(&["list", "--json"])?.lines().count();
     let routes = if concentrator.servers6.is_empty() { 0 } else { concentrator.route_count()? };
     concentrator.lose_everything()?;
-    println!("killed      the concentrator, and deleted its state files and packet filter table");
+    println!("killed      the relay agent and deleted its state files and nftables rules");
     let began = Instant::now();
     concentrator.start(servers)?;
     while concentrator.ask(&["list", "--json"])?.lines().count() < before {
         ensure!(
             began.elapsed() < KNOWN_EVERYWHERE_AFTER,
-            "the concentrator did not recover its leases from the servers"
+            "the relay agent did not recover its lease table from the servers"
         );
     }
     println!(
-        "started     a new concentrator, which recovered {before} leases from the servers in \
-         {:.2} s",
+        "started     a new relay agent, which recovered {before} leases from the servers in {:.2} \
+         s",
         began.elapsed().as_secs_f64()
     );
     if routes > 0 {
@@ -191,11 +197,13 @@ fn replace_concentrator(
         }
         let seconds = began.elapsed().as_secs_f64();
         println!(
-            "            and the routes to {routes} delegated prefixes were restored in \
-             {seconds:.2} s"
+            "            the routes to {routes} delegated prefixes were restored in {seconds:.2} s"
         );
     }
-    ensure!(concentrator.passes(host)?, "{host} is blocked after the concentrator's restart");
+    ensure!(
+        concentrator.passes(host)?,
+        "traffic from {host} was blocked after the relay agent restarted"
+    );
     println!("allowed     traffic from {host} again");
     print!("leasequery  for {host}\n{}", indented(&concentrator.ask(&["ask", &host.to_string()])?));
     Ok(())
@@ -230,8 +238,10 @@ fn show_where(members: &mut Members, concentrator: Option<&DemoConcentrator>, pl
         println!("            leasehold console --data {}", process.data().display());
     }
     match plan.exit_after {
-        Some(after) => println!("up          the demo will exit {after:?} after startup"),
-        None => println!("up          press Ctrl-C to stop the demo"),
+        Some(after) => {
+            println!("up          the demo is running and will exit {after:?} after startup")
+        }
+        None => println!("up          the demo is running; press Ctrl-C to stop it"),
     }
 }
 
@@ -281,13 +291,16 @@ fn form_cluster(members: &mut Members, stop: &AtomicBool) -> Result<()> {
         let join = Join { peer: peer.clone(), token };
         let _: Joined = api.post(JOIN_PATH, &join)?;
     }
-    println!("cluster     {} with two servers and a witness", cluster.cluster.unwrap_or_default());
+    println!(
+        "cluster     {} was created with two servers and a witness",
+        cluster.cluster.unwrap_or_default()
+    );
     let (more, also) = match members.processes[0].dhcp6 {
         Some(_) => (NETWORK6, " and 2001:db8:77::/64"),
         None => ("", ""),
     };
     let outcome: ConfigOutcome = apis[0].put_toml(CONFIG_PATH, &[NETWORK, more].concat())?;
-    println!("network     10.77.0.0/16{also} applied as revision {}", outcome.revision);
+    println!("network     10.77.0.0/16{also} configured (revision {})", outcome.revision);
     members.processes.iter_mut().try_for_each(|process| process.await_ready(stop))
 }
 
@@ -323,7 +336,7 @@ fn serve_routers(mut routers: DemoRouters, stop: &AtomicBool) -> Result<DemoRout
     let (count, seconds) = (routers.leases.len(), began.elapsed().as_secs_f64());
     println!("DHCPv6      {count} clients got an address and a prefix in {seconds:.2} s");
     if let Some([address, prefix]) = routers.leases.first().map(Vec::as_slice) {
-        println!("            such as {} and {prefix}", address.address);
+        println!("            for example, one client got {} and {prefix}", address.address);
     }
     Ok(routers)
 }
@@ -338,7 +351,7 @@ fn renew_routers(mut routers: DemoRouters, stop: &AtomicBool) -> Result<()> {
 
 fn report(members: &Members, round: &Round) {
     for (server, count) in members.servers().zip(&round.by_server) {
-        println!("            {count} of them served by {}", server.name);
+        println!("            {count} clients were served by {}", server.name);
     }
 }
 
@@ -367,8 +380,8 @@ fn show_leasequery(clients: &mut DemoClients, members: &Members) -> Result<()> {
             std::thread::sleep(POLL);
         };
         println!(
-            "leasequery  {address} answered by {}: {}, client {}, {} s left, last seen {} s ago, \
-             remote-id {}",
+            "leasequery  for {address} answered by {}: {}, client {}, {} s left, last seen {} s \
+             ago, remote-id {}",
             server.name,
             answer.message_type,
             answer.hardware,
@@ -400,10 +413,10 @@ fn kill_leader(
         .find(|process| process.id == leader)
         .with_context(|| format!("member {leader} is not part of this demo"))?;
     process.kill()?;
-    println!("killed      {} (SIGKILL), the leader", process.name);
+    println!("killed      the leader, {}, with SIGKILL", process.name);
     let round = serve_clients(clients, "renewals", Instant::now() + ROUND_DEADLINE, stop)?;
     let gap = round.first_ack.unwrap_or(round.took);
-    println!("            first answer after {:.2} s", gap.as_secs_f64());
+    println!("            the first reply arrived after {:.2} s", gap.as_secs_f64());
     ensure_served(&round, plan.clients)?;
     ensure!(round.moved == 0, "{} clients got a different address", round.moved);
     println!("            every client kept its address");

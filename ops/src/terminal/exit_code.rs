@@ -5,7 +5,7 @@ use clap::Args;
 
 /// Ends a successful command with [`Changed::STATUS`], and without a message.
 #[derive(Debug, thiserror::Error)]
-#[error("the command made, or would make, a change")]
+#[error("the command made a change, or a dry run found a change to make")]
 pub(crate) struct Changed;
 
 impl Changed {
@@ -15,7 +15,8 @@ impl Changed {
 
 #[derive(Clone, Copy, Debug, Default, Args)]
 pub(crate) struct ExitCodeArgument {
-    /// Exit with status 3 instead of 0 if the command makes, or would make, a change
+    /// Exit with status 3 instead of 0 if the command changes anything (or would change anything,
+    /// in a dry run)
     #[arg(long)]
     exit_code: bool,
 }

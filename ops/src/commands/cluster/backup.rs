@@ -21,8 +21,8 @@ use storage::{BackupSummary, check_backup};
 
 #[derive(Debug, Args)]
 pub(crate) struct RestoreArguments {
-    /// A backup file created by `cluster backup`. To migrate from data format 5, you can instead
-    /// specify the data directories of the stopped members
+    /// A backup file created by `cluster backup`. To migrate from the pre-release version (data
+    /// format 5), you can instead specify the data directories of the stopped members
     #[arg(value_name = "PATH", required = true)]
     pub(crate) paths: Vec<PathBuf>,
     /// File containing the backup password. Default: prompt for the password if the backup is
@@ -33,14 +33,15 @@ pub(crate) struct RestoreArguments {
     #[arg(long, value_name = "FILE", required_unless_present = "check")]
     pub(crate) config: Option<PathBuf>,
     /// The new member's id, which must not have been used in the cluster before. Default: the id in
-    /// member.toml, or an automatically chosen id if none is set
+    /// member.toml. If that file sets no id, one is chosen automatically
     #[arg(long, value_name = "ID")]
     pub(crate) id: Option<NonZeroU32>,
     /// Verify the backup and show a summary, without restoring it
     #[arg(long)]
     pub(crate) check: bool,
-    /// The longest lease time in use since the backup was taken. Needed only if you increased lease
-    /// times after the backup
+    /// If you increased lease times after taking the backup, specify the longest lease time that
+    /// you configured. The restored member needs this value to determine when addresses can be
+    /// reassigned safely
     #[arg(long, value_name = "DURATION", default_value = "0s", value_parser = duration)]
     pub(crate) longest_lease: u32,
     /// Allow clients to renew the leases recorded in the backup. This is safe only if no client has
@@ -97,8 +98,8 @@ pub(super) fn describe(summary: &BackupSummary) -> String {
     let origin = &summary.origin;
     let taken = date(origin.taken_at_seconds);
     format!(
-        "cluster {:032x}, backup taken by member {} on {taken}, up to log entry {}, {} records, \
-         release {}",
+        "cluster {:032x}, backup taken by member {} on {taken} at Raft log index {}, {} records, \
+         Leasehold version {}",
         origin.cluster, origin.member, summary.index, summary.records, origin.program
     )
 }
@@ -178,15 +179,19 @@ fn restore_backup(file: &Path, arguments: &RestoreArguments) -> Result<()> {
     let wait = wait_after(&restored)
         .unwrap_or_else(|| "the member is ready to serve all clients".to_owned());
     let (id, epoch) = (config.id, restored.epoch);
-    println!("member {id} is now the only member of the cluster (epoch {epoch}); {wait}");
+    println!(
+        "member {id} is now the only member of the cluster; {wait}\n\
+         the cluster's recovery counter (epoch), which increases with every restore, is now \
+         {epoch}"
+    );
     if arguments.resume {
         println!("{RISK}");
     }
     if summary.origin.keys.is_none() {
         println!(
             "the backup does not contain the cluster's keys, so the former members cannot be \
-             notified of the restore: never start them again. If network.toml contains secrets, \
-             reapply it"
+             notified of the restore; never start them again. Secrets were not restored: if \
+             network.toml contains any, apply the file again"
         );
     }
     Ok(())
@@ -200,9 +205,10 @@ pub(super) fn renewals(arguments: &RestoreArguments) -> &'static str {
              addresses."
         }
         false => {
-            "Existing leases will not be renewed during this hold-down, because their addresses \
-             may have been reassigned since the backup.\n\
-             To serve clients sooner, use `--resume` or `leasehold cluster resume`."
+            "During the waiting period after the restore, existing leases will not be renewed,\n\
+             because their addresses may have been reassigned since the backup.\n\
+             To serve clients sooner, add `--resume` to this command, or run `leasehold cluster \
+             resume` after the restore."
         }
         true => {
             "The member will renew the leases recorded in the backup. If a leased address has \
@@ -218,13 +224,14 @@ fn consequences(config: &MemberConfig, arguments: &RestoreArguments) -> String {
         "The backup will be restored into {data_dir}, and member {id} will become the only member \
          of the cluster.\n\
          All lease and configuration changes made since the backup will be LOST.\n\
-         All other members will be removed. If they are started again, they will stop serving \
-         once the restored member is serving,\n\
-         and you must run `cluster rejoin` on them.\n\
-         If another member is still running, DO NOT RESTORE: keep using that member, with \
-         `cluster partner-down` if necessary.\n\
-         Leases granted after the backup are unknown, so no new addresses will be assigned until \
-         the longest configured lease\n\
-         time has passed. {leases}"
+         All other members will be removed from the cluster. A removed member that is started \
+         again will stop serving clients\n\
+         once the restored member is in service. To add a removed member back, run `cluster \
+         rejoin` on it.\n\
+         If another member is still running, DO NOT RESTORE: keep using that member, and run \
+         `cluster partner-down` on it if necessary.\n\
+         The backup has no record of leases granted after it was taken, so no new addresses will \
+         be assigned until the longest\n\
+         configured lease time has passed. {leases}"
     )
 }

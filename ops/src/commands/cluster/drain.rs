@@ -58,8 +58,8 @@ pub(crate) struct DrainArguments {
     /// cluster
     #[arg(long)]
     until_restart: bool,
-    /// Drain the server even if it is the only server that a relay agent can reach, or the only one
-    /// serving DHCPv4 or DHCPv6
+    /// Drain the server even if clients would lose service, either because their relay agent cannot
+    /// reach another server or because no other server serves their address family
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -86,8 +86,8 @@ pub(crate) fn drain(arguments: &DrainArguments) -> Result<()> {
     explain(
         arguments.member.yes,
         &format!(
-            "{name} will hand over its clients, its free addresses and any leader role to the \
-             other servers.\n\
+            "{name} will hand over its clients and free addresses to the other servers. If it is \
+             the leader, it will also step down.\n\
              Warning: in a two-server cluster, there is no failover while a server is drained; \
              {way_back}."
         ),
@@ -169,7 +169,7 @@ const VOTE_NEEDED: &str = "the server's vote is still needed for a quorum";
 /// The drain has ended before it was complete.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "member {0} is no longer drained: either an operator ran `cluster undrain`, or no other \
+    "member {0} is no longer being drained: either an operator ran `cluster undrain`, or no other \
      server was available to take over; check the logs on that member and on the leader"
 )]
 struct GivenUp(u64);

@@ -36,8 +36,8 @@ pub(crate) struct JoinArguments {
     /// Peer address of any existing cluster member
     #[arg(long, value_name = "HOST:PORT")]
     peer: String,
-    /// Do nothing and exit successfully if this member is already in the same cluster as --peer. No
-    /// token is needed in that case
+    /// Do nothing and exit successfully if this member is already in the same cluster as the member
+    /// specified by --peer. No token is needed in that case
     #[arg(long)]
     if_needed: bool,
     #[command(flatten)]
@@ -169,7 +169,7 @@ pub(crate) fn join_once(target: &AdminTarget, peer: String, token: String) -> Re
         None => report_joined(&api, &joined.cluster),
         Some(handed) => println!(
             "The cluster continued operating without member {}. The member has now transferred {} \
-             leases to the cluster, of which {} are in conflict\n\
+             leases to the cluster, of which {} conflict with other leases\n\
              (see `lease conflicts`). Now run `leasehold cluster rejoin --peer {peer}` with the \
              same token.",
             joined.cluster.member, handed.records, handed.conflicts

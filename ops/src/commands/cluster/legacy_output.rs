@@ -9,14 +9,15 @@ use ops_api::leases::Lease;
 use ops_api::old_names::use_hexadecimal_ids;
 
 /// The text for the operator of a cluster with legacy output.
-pub(super) const IS_ON: &str = "legacy output is on for compatibility with programs written for \
-     the pre-release version (data format 5): IDs in lease JSON are hexadecimal, /v1/subnets \
-     returns an array, and `config show` prints secrets to administrators. Disable legacy output \
-     with `leasehold cluster legacy-output off`";
+pub(super) const IS_ON: &str = "legacy output is on, so scripts written for the pre-release \
+                                version will keep working. In this mode, JSON lease records show \
+                                IDs in hexadecimal, /v1/subnets returns an array, and `config \
+                                show` reveals secrets to administrators. To switch to the current \
+                                output format, run `leasehold cluster legacy-output off`";
 
 #[derive(Debug, Args)]
 pub(crate) struct LegacyOutputArguments {
-    /// Turn legacy output on or off for the whole cluster
+    /// Whether all members should use the output format of the pre-release version
     #[arg(value_enum)]
     state: Switch,
     #[command(flatten)]
@@ -32,7 +33,15 @@ enum Switch {
 pub(super) fn run(arguments: &LegacyOutputArguments) -> Result<()> {
     let body = LegacyOutput { enabled: arguments.state == Switch::On };
     let _: Cluster = AdminClient::new(&arguments.target)?.post(LEGACY_OUTPUT_PATH, &body)?;
-    println!("{}", if body.enabled { IS_ON } else { "legacy output is off" });
+    println!(
+        "{}",
+        if body.enabled {
+            IS_ON
+        } else {
+            "legacy output is off: the API and commands now use the current output format instead \
+             of the pre-release format"
+        }
+    );
     Ok(())
 }
 

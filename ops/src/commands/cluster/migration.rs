@@ -17,7 +17,7 @@ pub(super) fn make_member(mut migration: Migration, arguments: &RestoreArguments
         // The text is not needed to serve clients, so the outage does not wait for the operator.
         println!(
             "the configuration was migrated, but `config apply` will reject it until you fix the \
-             following errors (`auto_partner_down`, if configured, is disabled until then):\n\
+             errors below. Until then, the `auto_partner_down` setting has no effect:\n\
              {invalid}"
         );
     }
@@ -34,7 +34,11 @@ pub(super) fn make_member(mut migration: Migration, arguments: &RestoreArguments
         false => "the member is ready to serve all clients".to_owned(),
     });
     let (id, epoch) = (config.id, restored.epoch);
-    println!("member {id} is now the only member of the cluster (epoch {epoch}); {wait}");
+    println!(
+        "member {id} is now the only member of the cluster; {wait}\n\
+         the cluster's recovery counter (epoch), which increases with every restore, is now \
+         {epoch}"
+    );
     println!("{}", legacy_output::IS_ON);
     println!(
         "never start a former member again: it would assign addresses that the restored cluster \
@@ -45,7 +49,8 @@ pub(super) fn make_member(mut migration: Migration, arguments: &RestoreArguments
 
 fn describe(migration: &Migration) -> String {
     let mut text = format!(
-        "format 5: cluster {:032x} with {} active leases, last changed on {}",
+        "found data from the pre-release version (data format 5): cluster {:032x} with {} active \
+         leases, last changed on {}",
         migration.cluster,
         migration.leases_len(),
         backup::date(migration.changed_at().seconds())
@@ -58,16 +63,19 @@ fn describe(migration: &Migration) -> String {
     let members = list(members);
     text += &format!(
         "\nread the data directories of {members}; their journals contain {journal_records} \
-         unmerged changes"
+         changes that had not yet been merged into the lease database"
     );
     if *conflicts > 0 {
-        text += &format!("\n{conflicts} leases are in conflict; see `leasehold lease conflicts`");
+        text += &format!(
+            "\n{conflicts} leases conflict with other leases for the same address; see `leasehold \
+             lease conflicts`"
+        );
     }
     if !missing.is_empty() {
         text += &format!(
             "\nno up-to-date data directory was provided for {}: leases may be missing, so the \
-             restored member will delay assigning addresses, as it does after a restore from a \
-             backup. To avoid this delay, provide the data directories of all members",
+             restored member will not assign new addresses until any such leases have expired. To \
+             avoid this delay, provide the data directories of all members",
             list(missing)
         );
     }
@@ -94,7 +102,7 @@ fn consequences(
         _ if migration.is_complete() => return beginning,
         MigrationSource::Backup(_) => "all changes made since the backup",
         MigrationSource::Directories { .. } => {
-            "all changes stored only on members whose data directories are missing"
+            "any changes that exist only in the missing data directories"
         }
     };
     format!(

@@ -55,10 +55,12 @@ pub(crate) enum Command {
     Token(AdminTarget),
     /// Add this member to an existing cluster. Reads the join token from standard input
     Join(JoinArguments),
-    /// Rejoin the cluster under a new member id after this member was replaced or removed, or its
-    /// data was rolled back. Reads the join token from standard input
+    /// Rejoin the cluster under a new member id. Use this command if this member has been replaced
+    /// or removed, or if its data directory has been reverted to an older copy. Reads the join
+    /// token from standard input
     Rejoin(RejoinArguments),
-    /// Print a bootstrap secret that allows only the named witness to join the cluster
+    /// Print a secret that lets a witness join the cluster automatically. The secret is valid only
+    /// for the named witness
     WitnessSecret(WitnessSecretArguments),
     /// Show the status of the cluster and its members
     Status(StatusArguments),
@@ -72,8 +74,8 @@ pub(crate) enum Command {
     /// Declare the other members permanently lost, and make this server the only member of the
     /// cluster
     PartnerDown(PartnerDownArguments),
-    /// Resume full service after a server failure or a restore, without waiting for unknown leases
-    /// to expire
+    /// Resume full service immediately after a server failure or a restore. Normally, the cluster
+    /// first waits for any leases that are missing from its database to expire
     Resume(ResumeArguments),
     /// Return a drained server to service
     Undrain(UndrainArguments),
@@ -93,8 +95,8 @@ pub(crate) enum Command {
     /// Restore a backup as a single-member cluster. Use this command only if all members have been
     /// lost
     Restore(RestoreArguments),
-    /// Enable or disable the legacy output format, which is enabled automatically by a migration
-    /// from data format 5
+    /// Enable or disable compatibility with scripts that expect the API and command output of the
+    /// pre-release version. Migrating from that version enables this setting automatically
     LegacyOutput(LegacyOutputArguments),
 }
 
@@ -176,7 +178,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
             };
             let heir = match to {
                 Some(id) => format!("Member {id} will become"),
-                None => "A member chosen by the cluster will become".to_owned(),
+                None => "The cluster will choose a member to become".to_owned(),
             };
             explain(
                 arguments.yes,
@@ -204,7 +206,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
             let body = NewAddress { member: id, address };
             let cluster: Cluster = api.post(ADDRESS_PATH, &body)?;
             let (member, address) = (cluster.member, body.address);
-            println!("member {member} now connects to member {id} at {address}");
+            println!("member {member} will now connect to member {id} at {address}");
             println!(
                 "next: check `leasehold cluster status`; the members will record each other's new \
                  addresses automatically"
@@ -324,7 +326,8 @@ pub(super) fn consequences_of_removing(cluster: &Cluster, id: u64) -> String {
     let mut text = format!(
         "{} will be removed permanently: its id cannot be reused, and its data directory will no \
          longer be usable.\n\
-         Any addresses that it may have leased will be held until those leases have expired.",
+         Addresses that it may have leased to clients will not be reassigned until those leases \
+         have expired.",
         label_in(cluster, id)
     );
     let Some(member) = cluster.members.iter().find(|member| member.id == id) else { return text };
@@ -343,7 +346,8 @@ pub(super) fn consequences_of_removing(cluster: &Cluster, id: u64) -> String {
     let up = others.iter().filter(|other| other.contact).count();
     if member.voter && up * 2 <= others.len() {
         text.push_str(
-            "\nWITHOUT THIS MEMBER THERE WILL BE NO QUORUM: start the other members first.",
+            "\nWITHOUT THIS MEMBER THERE WILL BE NO QUORUM: bring the unreachable members back \
+             online first.",
         );
     }
     text
@@ -376,7 +380,10 @@ fn show(cluster: &Cluster, format: OutputFormat) -> Result<()> {
         println!("free       {}", cluster.free_addresses);
         println!("version    data format {}{}", cluster.version, waits_for(cluster));
         if cluster.legacy_output {
-            println!("output     legacy; disable with `leasehold cluster legacy-output off`");
+            println!(
+                "output     legacy (compatible with scripts written for the pre-release version); \
+                 disable with `leasehold cluster legacy-output off`"
+            );
         }
         if cluster.rebuilding {
             println!(
@@ -387,7 +394,7 @@ fn show(cluster: &Cluster, format: OutputFormat) -> Result<()> {
         if let Some(until) = cluster.keeps_back_until.map(backup::date) {
             println!(
                 "repair     lease records were lost because a file was damaged; the affected \
-                 addresses are held until {until}"
+                 addresses cannot be reassigned until {until}"
             );
         }
         if cluster.conflicts > 0 {
@@ -398,8 +405,8 @@ fn show(cluster: &Cluster, format: OutputFormat) -> Result<()> {
             let left = display_duration(left);
             let (id, name) = (removed.id, &removed.name);
             println!(
-                "removed    {id} ({name}); its addresses are held for {left} from the time of \
-                 removal"
+                "removed    {id} ({name}); its addresses cannot be reassigned until {left} after \
+                 its removal"
             );
         }
         cluster.waits.iter().for_each(|wait| println!("wait       {}", super::wait::text(wait)));
@@ -443,7 +450,7 @@ fn far_away(member: &Member) -> Option<String> {
     (millis > replication_member::limits::ROUND_TRIP_WARNING_MILLIS).then(|| {
         format!(
             "the round-trip time to {} is {millis} ms, but a cluster supports at most 200 ms; if \
-             distance does not explain the delay, check the member's load and the network link",
+             the members are not far apart, check the member's load and the network link",
             member.name
         )
     })
@@ -517,7 +524,7 @@ fn waits_for(cluster: &Cluster) -> String {
     let names: Vec<&str> = older.map(|member| member.name.as_str()).collect();
     match newest > cluster.version && !names.is_empty() {
         true => format!(
-            "; the cluster will upgrade to format {newest} as soon as {} can read that format",
+            "; the cluster will upgrade to data format {newest} as soon as {} can read that format",
             names.join(" and ")
         ),
         false => String::new(),
@@ -578,11 +585,11 @@ mod tests {
         check([Some(4), Some(4)], "");
         check(
             [Some(5), Some(4)],
-            "; the cluster will upgrade to format 5 as soon as m2 can read that format",
+            "; the cluster will upgrade to data format 5 as soon as m2 can read that format",
         );
         check(
             [Some(5), None],
-            "; the cluster will upgrade to format 5 as soon as m2 can read that format",
+            "; the cluster will upgrade to data format 5 as soon as m2 can read that format",
         );
         check([Some(5), Some(5)], "");
     }
@@ -654,8 +661,8 @@ mod tests {
             2,
             &[
                 "permanently",
-                "7 free addresses owned by",
-                "(member 2) will be held until",
+                "7 free addresses allocated to",
+                "(member 2) cannot be assigned to clients until",
                 "drain 2",
             ],
             &["QUORUM"],

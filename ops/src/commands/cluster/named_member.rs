@@ -28,7 +28,10 @@ impl NamedMember {
         match found[..] {
             [member] => Ok(member.id),
             [] if cluster.members.is_empty() => {
-                bail!("there is no member `{name}`: this member does not belong to a cluster")
+                bail!(
+                    "there is no member `{name}`, because the member that you are connected to \
+                     does not belong to a cluster"
+                )
             }
             [] => {
                 let all = cluster.members.iter().map(|it| format!("{} ({})", it.name, it.id));

@@ -15,8 +15,8 @@ pub(crate) struct PartnerDownArguments {
     #[arg(long)]
     check: bool,
     /// Renew the leases in this member's database even if the member has been isolated for longer
-    /// than `cluster.mclt`. This is safe only if the other members have not reassigned any
-    /// addresses in the meantime
+    /// than the maximum client lead time (`cluster.mclt`). This is safe only if the other members
+    /// have not reassigned any addresses in the meantime
     #[arg(long)]
     renew_known_leases: bool,
     /// Do not ask for confirmation
@@ -43,9 +43,9 @@ pub(crate) fn run(arguments: &PartnerDownArguments) -> Result<()> {
     confirm(arguments.yes, &consequences)?;
     assert(&api, &case, renew_known_leases)?;
     println!(
-        "member {} is restarting as the only member of the cluster (epoch {}); `cluster status` \
-         will show the mode `sole` once the member is serving clients",
-        cluster.member, case.epoch
+        "member {} is restarting as the only member of the cluster; once it is serving clients, \
+         `cluster status` will show its mode as `sole`",
+        cluster.member
     );
     Ok(())
 }
@@ -80,9 +80,13 @@ pub(super) fn consequences(
     let mut wait = display_duration(case.wait_seconds);
     wait.extend(case.ipv6_wait_seconds.map(|it| format!(" (IPv6: {})", display_duration(it))));
     let mut text = format!(
-        "You confirm that these members are POWERED OFF, not just unreachable:{names}\n\
-         {me} will continue as the only voter (epoch {}) and will grant normal lease times.\n\
-         Addresses that the other members owned or may have renewed will be held for {wait}.\n\
+        "By continuing, you confirm that these members are POWERED OFF, not just \
+         unreachable:{names}\n\
+         {me} will continue as the only voter and will grant full-length leases.\n\
+         The cluster's recovery counter, which increases with every restore or partner-down \
+         declaration, will be set to {}.\n\
+         The other members' free addresses, and addresses whose leases they may have renewed, \
+         will not be reassigned for {wait}.\n\
          If another member is still serving, two clients can get the same address; the conflict \
          will be reported when that member reconnects.\n\
          To bring another member back, you must run `cluster rejoin` on it; restarting it is not \
@@ -91,7 +95,7 @@ pub(super) fn consequences(
     );
     if !case.lossy {
         text.push_str(
-            "\nDo not start the lost server on a network where it can reach clients but cannot \
+            "\nDo not start the failed server on a network where it can reach clients but cannot \
              reach this server: both servers would assign addresses independently.",
         );
     }
@@ -99,23 +103,26 @@ pub(super) fn consequences(
         text.push_str(&format!(
             "\nPOSSIBLE DATA LOSS: the cluster had more than two members, so the other members \
              may have granted leases that {me} never saw.\n\
-             At last contact, this member was {} log entries behind. Until the hold-down ends, \
-             addresses with expired leases will not be assigned, even to their previous clients.",
+             At last contact, this member was {} log entries behind. During the waiting period \
+             shown above, addresses with expired leases will not be assigned, even to their \
+             previous clients.",
             case.entries_behind
         ));
     }
     if case.authority_over && renews_known {
         text.push_str(&format!(
-            "\n{me} has exceeded the time limit for serving without a quorum, and you are asking \
-             it to renew the leases in its database. If the other members\n\
+            "\n{me} has exceeded the time limit for serving without a quorum, so its lease \
+             database may be out of date.\n\
+             Because you specified --renew-known-leases, it will renew the leases in that \
+             database anyway. If the other members\n\
              have reassigned any of the leased addresses, two clients will have the same address."
         ));
     } else if case.authority_over {
         text.push_str(&format!(
-            "\n{me} has exceeded the time limit for serving without a quorum. Until the hold-down \
-             ends, existing leases will not be renewed, and\n\
-             new clients will not be served. To serve all clients sooner, use `leasehold cluster \
-             resume`."
+            "\n{me} has exceeded the time limit for serving without a quorum. During the waiting \
+             period shown above,\n\
+             existing leases will not be renewed, and new clients will not be served. To serve \
+             all clients sooner, run `leasehold cluster resume`."
         ));
     }
     text
@@ -142,7 +149,7 @@ mod tests {
             words.iter().for_each(|word| assert!(text.contains(word), "{word}: {text}"));
             absent.iter().for_each(|word| assert!(!text.contains(word), "{word}: {text}"));
         };
-        let plain = ["member 2, last heard from 70 s ago", "epoch 3", "POWERED OFF"];
+        let plain = ["member 2, last heard from 70 s ago", "will be set to 3", "POWERED OFF"];
         check(&case, &plain, &["DATA LOSS", "time limit"]);
         let lossy = PartnerDownCase { lossy: true, entries_behind: 17, ..case.clone() };
         check(&lossy, &["DATA LOSS", "17 log entries behind"], &["time limit", "IPv6"]);

@@ -57,9 +57,9 @@ pub(super) fn run(arguments: &RejoinArguments) -> Result<()> {
     }
     if !is_clear(&before) && before.mode != MemberMode::Silent {
         bail!(
-            "member {member} is in mode {} and has not been told that it was replaced, so nothing \
-             was changed. Restore its connection to the other members, which are listed by \
-             `leasehold cluster status`",
+            "nothing was changed, because member {member} (mode: {}) still considers itself part \
+             of the cluster. Restore its connection to the other members first; `leasehold \
+             cluster status` lists them",
             before.mode
         );
     }
@@ -68,8 +68,8 @@ pub(super) fn run(arguments: &RejoinArguments) -> Result<()> {
             arguments.yes,
             &format!(
                 "Member {member} will transfer its leases to the cluster, and its current id will \
-                 be retired. It will then move its old data aside,\n\
-                 restart, and join under a new id."
+                 be retired. The member will then move its old data\n\
+                 to another directory, restart, and join under a new id."
             ),
         )?;
     }
@@ -119,8 +119,8 @@ pub(crate) fn enter(target: &AdminTarget, request: &Rejoin) -> Result<()> {
         }
     }
     bail!(
-        "cannot allocate a member id, because other members joining at the same time took each id \
-         first; run this command again"
+        "cannot allocate a member id, because other members are joining at the same time and \
+         claimed every id that was tried; run this command again"
     )
 }
 

@@ -107,7 +107,11 @@ pub(super) fn locked(member: &Member, wait_seconds: u64) -> String {
     match member.free_addresses {
         0 => format!("{} has no free addresses.", label(member)),
         free => {
-            format!("{free} free addresses owned by {} will be held until {until}.", label(member))
+            format!(
+                "{free} free addresses allocated to {} cannot be assigned to clients until \
+                 {until}.",
+                label(member)
+            )
         }
     }
 }
@@ -153,7 +157,9 @@ mod tests {
         let member = Member { id: 2, name: "b".into(), free_addresses: 7, ..Member::default() };
         let text = locked(&member, 3600);
         assert!(
-            text.starts_with("7 free addresses owned by b (member 2) will be held until "),
+            text.starts_with(
+                "7 free addresses allocated to b (member 2) cannot be assigned to clients until "
+            ),
             "{text}"
         );
         let none = Member { free_addresses: 0, ..member };

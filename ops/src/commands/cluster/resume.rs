@@ -35,19 +35,23 @@ pub(crate) fn run(arguments: &ResumeArguments) -> Result<()> {
     let cluster: Cluster = api.get(CLUSTER_PATH)?;
     if let Some(first) = cluster.waits.iter().find(|wait| wait.command != RESUME_COMMAND) {
         bail!(
-            "cannot resume without a quorum; first end the following hold-down:\n{}",
+            "cannot resume without a quorum; resolve the following condition first:\n\
+             {}",
             wait::text(first)
         );
     }
     if cluster.waits.is_empty() {
         println!(
-            "member {} is not holding back any addresses as a result of a server failure or \
-             missing lease data: nothing to do",
+            "member {} is not holding back any addresses after a server failure or data loss, so \
+             there is nothing to do",
             cluster.member
         );
         return Ok(());
     }
-    let stated = cluster.waits.iter().map(|wait| format!("You confirm that {}.\n", wait.statement));
+    let stated = cluster
+        .waits
+        .iter()
+        .map(|wait| format!("By continuing, you confirm that {}.\n", wait.statement));
     let consequences = String::from_iter(BTreeSet::from_iter(stated)) + RISK;
     if arguments.check {
         cluster.waits.iter().for_each(|wait| println!("{}", wait::text(wait)));
@@ -61,7 +65,12 @@ pub(crate) fn run(arguments: &ResumeArguments) -> Result<()> {
             "service resumed; check for duplicate addresses with `leasehold lease conflicts`"
         ),
         [first, ..] => {
-            bail!("a new hold-down started while this command was running:\n{}", wait::text(first))
+            bail!(
+                "service has not fully resumed, because more addresses were put on hold while \
+                 this command was running:\n\
+                 {}",
+                wait::text(first)
+            )
         }
     }
     Ok(())

@@ -24,7 +24,7 @@ pub(crate) struct BackupArguments {
     /// timestamp
     #[arg(long, value_name = "DIR", conflicts_with = "file")]
     into: Option<PathBuf>,
-    /// With --into: keep only the newest N backups of this cluster in the directory
+    /// Keep only this cluster's newest N backups in the --into directory, and delete the older ones
     #[arg(long, value_name = "N", conflicts_with = "file")]
     keep: Option<NonZeroUsize>,
     /// File containing the password used to encrypt the backup. Default: prompt for a password
@@ -59,7 +59,7 @@ pub(crate) fn run(arguments: &BackupArguments) -> Result<()> {
     }?;
     // The backup is valid even if this fails, as it does at a member of an older release.
     if let Err(error) = api.post_for_nothing(BACKUP_REPORT_PATH, &BackupReport { kind }) {
-        eprintln!("warning: cannot record this backup in the member's metrics: {error:#}");
+        eprintln!("warning: cannot update the member's last-backup metric: {error:#}");
     }
     Ok(())
 }
@@ -148,9 +148,9 @@ fn keys_note(arguments: &BackupArguments) -> &'static str {
     match arguments.no_password {
         false => "the backup is encrypted, and cannot be restored without the password",
         true => {
-            "the backup does not contain the cluster's keys: after a restore, you must reapply \
-             any secrets in the configuration, and the former members will not be told to stop \
-             serving"
+            "the backup does not contain the cluster's keys: if you restore it, you must reapply \
+             any secrets in the configuration. You must also keep the former members shut down, \
+             because the restored member cannot tell them to stop serving clients"
         }
     }
 }

@@ -9,7 +9,7 @@ use std::path::PathBuf;
 pub(crate) struct WitnessSecretArguments {
     /// The name of the witness, as listed in `bootstrap.members`
     name: String,
-    /// File containing the cluster's bootstrap secret
+    /// File containing the bootstrap secret, which members use to form the cluster automatically
     #[arg(long, value_name = "FILE")]
     secret_file: PathBuf,
 }
@@ -23,8 +23,8 @@ pub(super) fn run(
     let secret = BootstrapSecret::parse(&text).map_err(|reason| anyhow!("{path}: {reason}"))?;
     ensure!(
         !secret.is_derived(),
-        "{path} contains a witness secret; specify the bootstrap secret file from one of the \
-         servers instead"
+        "{path} contains a witness secret, which cannot be used to generate other secrets; \
+         specify the bootstrap secret file from one of the servers instead"
     );
     println!("{}", secret.key_of(name));
     Ok(())

@@ -71,9 +71,8 @@ pub(crate) struct ApplyArguments {
     /// *.toml files
     #[arg(required = true)]
     files: Vec<PathBuf>,
-    /// The configuration revision that the files are based on, or `any` to overwrite the active
-    /// revision unconditionally. Default: the revision that `config show` recorded in the first
-    /// line of the file
+    /// Apply the files only if this revision is still the active one. Specify `any` to skip this
+    /// check. Default: the revision that `config show` recorded in the first line of the file
     #[arg(long, value_name = "REVISION")]
     replaces: Option<String>,
     /// Show how the change would affect clients, without applying it
@@ -103,7 +102,8 @@ pub(crate) struct ShowArguments {
     /// `config apply` to keep the current value
     #[arg(long)]
     secrets: bool,
-    /// Hide secrets, even if legacy output is enabled
+    /// Always hide secrets. They are hidden by default unless the `cluster legacy-output`
+    /// compatibility setting is on
     #[arg(long, conflicts_with = "secrets")]
     no_secrets: bool,
     /// Print this revision instead of the active configuration
@@ -262,8 +262,8 @@ fn apply(arguments: &ApplyArguments) -> Result<()> {
         Some(named) => {
             let since = since(&api, named, &running)?;
             bail!(
-                "{files}: based on revision {named}, but the configuration has changed since \
-                 then:{since}"
+                "{files}: based on revision {named}, but the active configuration has changed \
+                 since then:{since}"
             );
         }
         None if is_same || arguments.check => &running.tag,
@@ -313,9 +313,9 @@ fn confirm_replacement(arguments: &ApplyArguments, text: &str, running: &Config)
         }
         bail!(
             "{files}: cannot tell which revision this configuration is based on, so nothing was \
-             changed. The active revision is {in_force}. Make your edits to the output of \
-             `leasehold config show`, or add --replaces {} or --replaces {ANY} to overwrite the \
-             active revision",
+             changed. The active revision is {in_force}. To keep its changes, export it with \
+             `leasehold config show` and edit that copy. To overwrite it, add --replaces {} or \
+             --replaces {ANY}",
             entry.revision
         );
     }
@@ -364,8 +364,9 @@ pub(super) fn describe_effect(effect: &ConfigEffect) -> String {
     }
     if let Some(seconds) = prefixes_wait_seconds {
         text.push_str(&format!(
-            "\nA new prefix that overlaps a leased prefix of a different length cannot be \
-             delegated until that lease expires, which will take at most {}.",
+            "\nSome new prefixes may overlap existing leases that have a different prefix length. \
+             Those prefixes cannot be delegated until the leases expire, which will take at most \
+             {}.",
             ops_config::value::display_duration((*seconds).into())
         ));
     }
@@ -389,7 +390,8 @@ fn since(api: &AdminClient, named: &str, running: &Config) -> Result<String> {
         text.push_str(&format!("\n\n{}", diff(&base.source, &running.source)));
     }
     text.push_str(
-        "\nNothing was changed. Reapply your change to the output of `leasehold config show`",
+        "\nNothing was changed. Export the active configuration with `leasehold config show`, \
+         redo your edits in that copy, and apply it",
     );
     Ok(text)
 }
@@ -435,7 +437,10 @@ fn rollback(arguments: &RollbackArguments) -> Result<()> {
     );
     confirm(change.yes, &said)?;
     let outcome: ConfigOutcome = api.post(CONFIG_ROLLBACK_PATH, &body)?;
-    println!("revision {number}: applied as revision {}", outcome.revision);
+    println!(
+        "the configuration from revision {number} was applied as revision {}",
+        outcome.revision
+    );
     Ok(())
 }
 

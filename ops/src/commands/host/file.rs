@@ -18,8 +18,9 @@ pub(crate) struct ImportArguments {
     /// Overwrite existing host reservations that differ from those in the file
     #[arg(long)]
     replace: bool,
-    /// How to interpret spaces in the circuit-id column of a CSV file. Default: detect this
-    /// separately for each cell, and warn about ambiguous cells
+    /// How to interpret spaces in the circuit-id column of a CSV file. `split` treats them as
+    /// separators between IDs, and `keep` treats them as part of a single ID. By default, the mode
+    /// is detected for each cell, and ambiguous cells cause a warning
     #[arg(long, value_enum, value_name = "MODE")]
     circuit_id_spaces: Option<Spaces>,
     #[command(flatten)]
@@ -114,8 +115,8 @@ pub(super) fn export(arguments: &ExportArguments) -> Result<()> {
         for host in page.items {
             ensure!(
                 has_ipv6 || host.ipv6().is_none(),
-                "IPv6 settings were added to a host reservation during the export; run the export \
-                 again"
+                "the export is incomplete, because IPv6 settings were added to a host reservation \
+                 while it was running; run the export again"
             );
             // Only this cluster knows the version.
             file.write(&HostEntry { version: None, ..host })?;

@@ -29,8 +29,8 @@ pub(crate) enum Command {
     Set {
         #[command(flatten)]
         arguments: ChangeArguments,
-        /// Free the addresses leased to the previous device immediately. Use this only if that
-        /// device is no longer using them
+        /// When you move the reservation to a new device, free the old device's addresses
+        /// immediately. Use this only if the old device is no longer using them
         #[arg(long)]
         now: bool,
     },
@@ -38,7 +38,7 @@ pub(crate) enum Command {
     Show(ShowArguments),
     /// List host reservations
     List(ListArguments),
-    /// Remove a host reservation. The client keeps the address until its next renewal
+    /// Remove a host reservation. The client keeps the reserved address until its next renewal
     Remove {
         #[command(flatten)]
         arguments: NameArguments,
@@ -85,12 +85,12 @@ pub(crate) struct ChangeArguments {
     /// The VPN (VRF) that the reservation belongs to, as named in network.toml
     #[arg(long)]
     vpn: Option<String>,
-    /// Apply the reservation only to clients on the same link as this subnet, such as 10.20.0.0/16.
-    /// Default: all links
+    /// A subnet, such as 10.20.0.0/16. The reservation applies only to clients on that subnet's
+    /// link. Default: all links
     #[arg(long, value_name = "PREFIX")]
     subnet: Option<String>,
-    /// Apply the reservation only to clients on the same link as this IPv6 subnet. You can also
-    /// pass an IPv6 subnet to --subnet
+    /// An IPv6 subnet. The reservation applies only to clients on that subnet's link. This is
+    /// equivalent to passing an IPv6 subnet to --subnet
     #[arg(long, value_name = "PREFIX")]
     subnet6: Option<String>,
     /// An address to reserve (at most one per subnet). Can be repeated. Setting IPv4 addresses
@@ -107,7 +107,7 @@ pub(crate) struct ChangeArguments {
     /// The boot file name for network booting
     #[arg(long, value_name = "FILE")]
     boot_file: Option<String>,
-    /// The boot script URL to send to iPXE after the firmware has chain-loaded iPXE
+    /// The URL of the boot script to send once the client is running iPXE
     #[arg(long, value_name = "URL")]
     boot_script: Option<String>,
     /// The lease time, such as 7d or infinite

@@ -61,8 +61,9 @@ pub(crate) enum Command {
 
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
-    /// A lease file to import. Repeat for DHCPv4 and DHCPv6, and for both servers of a failover
-    /// pair. If a lease appears more than once, the newest record is used
+    /// A lease file to import. Repeat this option to import both DHCPv4 and DHCPv6 leases, or the
+    /// leases from both servers in a failover pair. If a lease appears more than once, the newest
+    /// record is used
     #[arg(long, value_name = "FILE")]
     leases: Vec<PathBuf>,
     /// Output directory for network.toml, hosts.jsonl, leases.jsonl, leases6.jsonl and review.txt
@@ -146,7 +147,8 @@ fn write(import: &Import, folder: &Path) -> Result<()> {
     }
     let count = |weight| import.report.count(weight);
     println!(
-        "{}: {} statements were not carried over, {} behave differently, {} are not needed",
+        "{}: {} statements were not carried over, {} behave differently in Leasehold, and {} are \
+         not needed",
         review.display(),
         count(Weight::Missing),
         count(Weight::Changed),
@@ -177,7 +179,7 @@ fn write_leases(path: &Path, lines: impl ExactSizeIterator<Item = String>) -> Re
 fn write_new<T: AsRef<str>>(path: &Path, texts: impl IntoIterator<Item = T>) -> Result<()> {
     let file = File::create_new(path).with_context(|| {
         format!(
-            "cannot write {}; specify a directory that has no files from an earlier import",
+            "cannot write {}; specify a directory that contains no files from an earlier import",
             path.display()
         )
     })?;
@@ -242,6 +244,6 @@ mod tests {
         let text = fs::read_to_string(into.join("network.toml")).expect("it was written");
         assert!(text.contains("10.0.0.0/8"), "{text}");
         let error = import().expect_err("the files are there").to_string();
-        assert!(error.contains("network.toml; specify a directory that has no"), "{error}");
+        assert!(error.contains("network.toml; specify a directory that contains no"), "{error}");
     }
 }

@@ -83,7 +83,7 @@ pub(crate) struct ListArguments {
     /// Filter by subnet, specified as a prefix or a name
     #[arg(long, value_name = "PREFIX|NAME")]
     subnet: Option<String>,
-    /// Filter by state: active, expired, released, declined, reset or free
+    /// Filter by state: active, expired, released, declined, reset (revoked) or free
     #[arg(long)]
     state: Option<String>,
     #[command(flatten)]

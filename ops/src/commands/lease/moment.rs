@@ -6,8 +6,8 @@ use jiff::tz::TimeZone;
 use jiff::{Timestamp, ZonedDateTime};
 
 const FORMS: &str = "use a format such as \"2026-12-16 15:00\", \"2026-12-16 14:00:00 UTC\" or \
-     \"2026-12-16 15:00:00 +0100\". Specify other time zones as numeric offsets, because their \
-     abbreviations are ambiguous";
+                     \"2026-12-16 15:00:00 +0100\". Specify time zones other than UTC as numeric \
+                     offsets, because time zone abbreviations are ambiguous";
 /// Fewer digits are a date such as 20261216, and more are not seconds.
 const UNIX_TIME_DIGITS: std::ops::RangeInclusive<usize> = 9..=10;
 

@@ -33,7 +33,8 @@ pub(super) fn run(Arguments { ip, subnet, vpn, target }: &Arguments) -> Result<(
         );
         start(*ip)?;
         println!(
-            "Sending Reconfigure. Run `leasehold why` to check whether the client has renewed."
+            "Sending a Reconfigure message. Run `leasehold why` to check whether the client has \
+             renewed."
         );
         return Ok(());
     }
@@ -61,7 +62,8 @@ pub(super) fn run(Arguments { ip, subnet, vpn, target }: &Arguments) -> Result<(
         }
     }
     println!(
-        "Sending Reconfigure to {started} of {} clients. Any remaining clients will renew at T1.",
+        "Sending Reconfigure messages to {started} of {} clients. Any remaining clients will \
+         renew at T1.",
         clients.len()
     );
     failure.map_or(Ok(()), Err)

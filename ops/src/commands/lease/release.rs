@@ -55,7 +55,9 @@ pub(crate) fn run(Arguments { ip, vpn, now, yes, target }: &Arguments) -> Result
         Some(lease) if lease.state == LeaseState::Declined => {
             confirm(
                 *yes,
-                &format!("You confirm that the conflicting device no longer uses {of}."),
+                &format!(
+                    "By continuing, you confirm that the conflicting device no longer uses {of}."
+                ),
             )?;
             api.delete(&ip.path(vpn))?;
             println!("{of} is no longer quarantined");
@@ -64,7 +66,10 @@ pub(crate) fn run(Arguments { ip, vpn, now, yes, target }: &Arguments) -> Result
         Some(lease) if *now => {
             let client = &lease.client;
             let risk = "If the device is still using the address, an address conflict may result.";
-            confirm(*yes, &format!("You confirm that {client} no longer uses {of}. {risk}"))?;
+            confirm(
+                *yes,
+                &format!("By continuing, you confirm that {client} no longer uses {of}. {risk}"),
+            )?;
             return vacate(&api, lease);
         }
         _ => {}

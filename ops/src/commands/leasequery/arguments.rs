@@ -26,7 +26,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
     ["ip", "mac", "client_id", "duid", "remote_id", "relay_id", "link", "all", "active"])))]
 pub(crate) struct Arguments {
     /// A server to query. Can be repeated. An IPv6 address selects DHCPv6
-    #[arg(long, value_name = "A[:PORT]", required = true, value_parser = server)]
+    #[arg(long, value_name = "ADDRESS[:PORT]", required = true, value_parser = server)]
     server: Vec<SocketAddr>,
     /// Query by IP address. In DHCPv6, this can also be any address within a delegated prefix
     #[arg(long, value_parser = first_address)]
@@ -65,15 +65,17 @@ pub(crate) struct Arguments {
     /// --remote-id queries
     #[arg(long, conflicts_with = "tcp")]
     udp: bool,
-    /// Use TCP (bulk leasequery). This is the default for all query types except those listed under
-    /// --udp
+    /// Use TCP (bulk leasequery). This is the default for queries that do not default to UDP (see
+    /// --udp)
     #[arg(long)]
     tcp: bool,
-    /// The leasequery protocol variant that the servers implement
+    /// The leasequery variant that the servers implement: the published RFCs or the earlier
+    /// Internet-Drafts
     #[arg(long, value_enum, default_value_t)]
     dialect: DialectName,
-    /// Numeric codes for the message types and options that the leasequery Internet-Drafts leave
-    /// unassigned, such as lease-data=230,status-code=234
+    /// The message type and option codes that the servers use, such as
+    /// lease-data=230,status-code=234. Needed only for the Internet-Draft versions of leasequery,
+    /// which leave these codes unassigned
     #[arg(long, value_name = "NAME=N,...", value_parser = numbers)]
     numbers: Option<CodePoints>,
     /// UDP: the local address that servers should reply to. If set to 0.0.0.0, servers reply to the
@@ -91,7 +93,8 @@ pub(crate) struct Arguments {
     /// UDP: the secret ID for RFC 3118 delayed authentication
     #[arg(long, value_name = "N", requires = "secret_file")]
     secret_id: Option<u32>,
-    /// UDP with --dialect draft: allow servers to report host reservations as well as leases
+    /// Allow servers to report host reservations as well as leases. Applies only to UDP queries
+    /// with `--dialect draft`
     #[arg(long)]
     reservations: bool,
     /// TCP: request only leases that changed since this time. Accepts an RFC 3339 time, a Unix
@@ -115,8 +118,8 @@ pub(crate) struct Arguments {
     /// time
     #[arg(long, value_name = "N", default_value_t = 4, value_parser = clap::value_parser!(u32).range(1..))]
     attempts: u32,
-    /// TCP: use TLS, either negotiated with a DHCPTLS or STARTTLS message or started as soon as the
-    /// connection opens
+    /// TCP: encrypt the connection with TLS. Specify `upgrade` to negotiate TLS with a DHCPTLS or
+    /// STARTTLS message, or `immediate` to start TLS as soon as the connection opens
     #[arg(long, value_enum, value_name = "WHEN", num_args = 0..=1, default_missing_value = "upgrade", requires = "ca")]
     tls: Option<TlsWhen>,
     /// PEM file containing the CA certificate used to verify the servers
@@ -264,7 +267,8 @@ fn numbers(text: &str) -> Result<CodePoints, String> {
             "status-code" => numbers.status_code = OptionCode(number),
             _ => {
                 return Err(format!(
-                    "`{name}` is not a configurable message type or option in the leasequery drafts"
+                    "`{name}` is not the name of a leasequery message type or option whose code \
+                     can be configured"
                 ));
             }
         }

@@ -142,7 +142,8 @@ fn show<F: Family>(
     let disputed =
         collected.known.iter().filter(|known| known.is_disputed()).count() + superseded.len();
     if disputed > 0 {
-        let hint = if arguments.show_all { "" } else { "; --show-all shows all answers" };
+        let hint =
+            if arguments.show_all { "" } else { "; add --show-all to see every server's answer" };
         eprintln!(
             "leasehold: the servers disagree about {disputed} addresses; showing the most recent \
              answer{hint}"
@@ -195,10 +196,11 @@ fn explain<F: Family>(query: &F::Query, outcome: &QueryOutcome) -> Option<String
         QueryOutcome::Complete => return None,
         QueryOutcome::Refused(status) => format!("refused the query: {status}"),
         QueryOutcome::NothingLeased => {
-            "knows this client or address, but has no lease for it".to_owned()
+            "recognizes the queried client or address, but has no active lease for it".to_owned()
         }
         QueryOutcome::Shortened => {
-            "may have more addresses for this client; query over TCP (--tcp) to list them all"
+            "may have more leases for this client than fit in a UDP reply; query over TCP (--tcp) \
+             to list them all"
                 .to_owned()
         }
         QueryOutcome::Unknown => F::unknown(query),
@@ -268,7 +270,7 @@ fn print_notice<F: Family>(plan: &Plan<F>, server: ServerIndex, notice: &Connect
         ConnectionNotice::Retrying { error, wait } => {
             eprintln!("leasehold: {}; next attempt in {} s", chain(error), wait.as_secs());
         }
-        ConnectionNotice::CaughtUp => eprintln!("leasehold: {server}: caught up"),
+        ConnectionNotice::CaughtUp => eprintln!("leasehold: {server}: caught up on lease updates"),
         ConnectionNotice::Gap { .. } => {
             eprintln!("leasehold: {server}: requesting missed lease updates")
         }

@@ -33,8 +33,8 @@ pub(crate) struct ValueArguments {
     expression: Option<String>,
     #[command(flatten)]
     reply: ReplyArguments,
-    /// The address family that the class applies to. If set to `all`, the flags --lease, --dns,
-    /// --boot-file and --option affect only DHCPv4. Default: ipv4
+    /// The address family that the class applies to. Specify `all` for a dual-stack class; --lease,
+    /// --dns, --boot-file and --option then apply only to its DHCPv4 clients. Default: ipv4
     #[arg(long, value_parser = ["ipv4", "ipv6", "all"])]
     family: Option<String>,
     /// A DHCPv6 option for a dual-stack class (--family all). Can be repeated

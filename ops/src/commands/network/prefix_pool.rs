@@ -71,8 +71,8 @@ pub(crate) struct ValueArguments {
     /// it. Can be repeated
     #[arg(long, value_name = "PREFIX")]
     exclude: Vec<String>,
-    /// The index of the /64 to exclude from each delegated prefix for use on the client's upstream
-    /// link (Prefix Exclude option, RFC 6603)
+    /// Reserve one /64 in each delegated prefix for the client's upstream link (Prefix Exclude
+    /// option, RFC 6603). The number selects which /64 is reserved; 0 is the first
     #[arg(long, value_name = "NUMBER")]
     link_subnet: Option<String>,
     /// Restrict the pool to clients in this class. Can be repeated

@@ -95,8 +95,8 @@ struct ValueArguments {
     /// The shared network that the subnet belongs to
     #[arg(long, value_name = "NAME")]
     network: Option<String>,
-    /// Use this subnet for requests from this relay agent address, even though the address is
-    /// outside the subnet. Can be repeated
+    /// A relay agent address that is outside the subnet. Requests relayed from this address are
+    /// served from the subnet. Can be repeated
     #[arg(long = "relay", value_name = "ADDRESS")]
     relays: Vec<String>,
 }

@@ -43,9 +43,9 @@ pub(crate) struct AdminSettings {
     /// Allow other machines to access the web console and the API over HTTPS on port 6780
     #[arg(long)]
     pub(crate) open_console: bool,
-    /// A DNS name or IP network that the new cluster's CA may issue certificates for. Repeat to
-    /// cover all members that will join. Default: this machine, its network and the private address
-    /// ranges
+    /// A DNS name or IP network that the new cluster's CA may issue certificates for. Repeat this
+    /// option to cover all members that will join. Default: this machine's host name, its IP
+    /// network and the private address ranges
     #[arg(long, value_name = "NAME", value_parser = ops_config::ca_name, conflicts_with_all = ["join", "restore"])]
     pub(crate) ca_name: Vec<String>,
 }

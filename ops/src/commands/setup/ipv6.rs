@@ -78,7 +78,8 @@ impl ClientLink6 {
             some => texts(some).join(", "),
         };
         format!(
-            "DHCPv6 clients on {} will get\n  an address   {}\n  name servers {name_servers}\n\
+            "DHCPv6 clients on {} will get these settings:\n  address pool {}\n  name servers \
+             {name_servers}\n\
              The router on the link must advertise {} and set the M (managed) flag. Leasehold \
              does not send router advertisements.",
             self.interface,

@@ -52,9 +52,9 @@ pub(crate) struct Arguments {
     /// The interface that faces the clients, such as eth1. Can be omitted if only one interface has
     /// an IP address
     interface: Option<String>,
-    /// Serve DHCPv4, DHCPv6 or both. When joining or restoring a cluster, the default matches that
-    /// cluster. For a new cluster, the default is ipv4, or ipv6 if the interface has no IPv4
-    /// address
+    /// Whether to serve DHCPv4, DHCPv6 or both. When you join or restore a cluster, the default is
+    /// the address families that the cluster already uses. For a new cluster, the default is ipv4,
+    /// or ipv6 if the interface has no IPv4 address
     #[arg(long, value_enum, conflicts_with = "witness")]
     family: Option<Family>,
     /// Join an existing cluster through the member at this address, instead of creating a new
@@ -173,16 +173,16 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
 /// Refuses flags that an existing member.toml contradicts, so that none is silently ignored.
 fn check_admin(wanted: &AdminSettings, config: &MemberConfig) -> Result<()> {
     let (listen, names) = (config.admin.listen, &wanted.ca_name);
-    let restart = "in the [admin] section, run `systemctl restart leasehold`, and then run this \
-         command again";
+    let restart = "in the [admin] section of member.toml, run `systemctl restart leasehold`, and \
+                   then run this command again";
     if wanted.open_console && listen.ip().is_loopback() {
         let any = if config.peer.ip().is_ipv4() { "0.0.0.0" } else { "[::]" };
         bail!("--open-console: set listen = \"{any}:{}\" {restart}", listen.port());
     }
     if !names.is_empty() && CaNames::of(names.clone()) != config.admin.ca_names {
         bail!(
-            "--ca-name: applies only before the cluster is created; set ca_names = {names:?} \
-             {restart}"
+            "--ca-name: the names differ from those already configured. If the cluster has not \
+             been created yet, set ca_names = {names:?} {restart}"
         );
     }
     Ok(())
@@ -199,8 +199,8 @@ fn check_family(wanted: Option<Family>, config: &MemberConfig) -> Result<()> {
         _ => return Ok(()),
     };
     bail!(
-        "--family: add {missing}, and run `systemctl restart leasehold`; then add a subnet with \
-         `leasehold subnet add`"
+        "--family: this address family is not enabled in member.toml; add {missing}, run \
+         `systemctl restart leasehold`, and then add a subnet with `leasehold subnet add`"
     )
 }
 
@@ -352,10 +352,10 @@ fn plan(link: &ClientLink, settings: &ClientSettings, pools: &[AddressRange]) ->
     };
     let pools: Vec<String> = pools.iter().map(AddressRange::to_string).collect();
     format!(
-        "Clients on {} will get\n  an address   {}\n  router       {router}\n  name servers \
-         {name_servers}\n\
-         Check that none of these addresses is already in use. You can change these settings \
-         later with `leasehold config`.",
+        "Clients on {} will get these settings:\n  address pool {}\n  router       {router}\n  \
+         name servers {name_servers}\n\
+         Check that no address in the pool is already in use. You can change these settings later \
+         with `leasehold config`.",
         link.interface,
         pools.join(", "),
     )
