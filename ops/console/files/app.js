@@ -118,7 +118,7 @@ function missed() {
   show(byId("stale"), h("b", {}, `Not live since ${since}. `), `${reader.member ?? "This member"} does not answer your browser; it is tried again every second. Everything below is from ${since}. `, others());
   byId("stale").hidden = false;
   const heading = document.querySelector("#view h1");
-  if (heading) heading.textContent = heading.textContent.replace("are served", `were served at ${since}`).replace("is served", `was served at ${since}`).replace("serves", "served");
+  if (heading) heading.textContent = heading.textContent.replace("are served", `were served at ${since}`).replace("is served", `was served at ${since}`).replace("are being served", `were being served at ${since}`).replace("has not started yet", `had not started at ${since}`).replace("is serving all clients that can", "was serving all clients that could").replace("is the only active", "was the only active").replace("serves", "served");
   show(byId("live"), "");
 }
 

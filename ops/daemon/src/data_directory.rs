@@ -277,8 +277,8 @@ mod tests {
         check(
             IDENTITY,
             "leasehold data 2 member 1",
-            "DIR has format 2, but this program supports only formats up to 1; run the release \
-             that wrote the data, or a later release",
+            "DIR has data format 2, but this release supports only formats up to 1; run the \
+             release that wrote the data, or a later release",
         );
     }
 

@@ -106,8 +106,8 @@ pub enum ServeError {
     },
     /// The data directory has a newer format.
     #[error(
-        "{} has format {found}, but this program supports only formats up to {known}; run the \
-         release that wrote the data, or a later release",
+        "{} has data format {found}, but this release supports only formats up to {known}; run \
+         the release that wrote the data, or a later release",
         path.display()
     )]
     NewerFormat {
@@ -132,8 +132,8 @@ pub enum ServeError {
     },
     /// The data directory is not empty, so a backup cannot be restored into it.
     #[error(
-        "{} is not empty; a restore needs an empty or new directory: move its contents away, or \
-         change `member.data_dir`",
+        "{} is not empty; before you restore, move its contents elsewhere, or set \
+         `member.data_dir` to an empty or new directory",
         path.display()
     )]
     NotEmpty {
@@ -142,7 +142,8 @@ pub enum ServeError {
     },
     /// A witness has no addresses, so it cannot start a restored cluster.
     #[error(
-        "`member.role` is \"witness\"; restore the backup on a server, then join the witness to it"
+        "`member.role` is \"witness\"; restore the backup on a server instead, and then add this \
+         witness to the restored cluster"
     )]
     RestoredWitness,
     /// Another process uses the data directory.
@@ -231,7 +232,7 @@ pub enum ServeError {
     #[error("replication failed")]
     Replication(#[from] ReplicationError),
     /// The recorder of metrics or the writer of events was installed before.
-    #[error("{what} can be installed only once in a process")]
+    #[error("{what} has already been initialized in this process")]
     InstalledTwice {
         /// The recorder or the writer.
         what: &'static str,

@@ -43,8 +43,8 @@ pub(crate) enum Step {
 pub(crate) enum RejoinError {
     /// The member still has its place in a cluster.
     #[error(
-        "this member is serving clients, is recovering automatically, or has a disk problem; a \
-         member can rejoin only if it is out of service and its disk is working"
+        "a member cannot rejoin while it is serving clients, recovering automatically or \
+         reporting a disk problem; run `leasehold status` to see this member's state"
     )]
     NotOut,
     /// An earlier call has taken a step.
@@ -52,9 +52,9 @@ pub(crate) enum RejoinError {
     Restarting,
     /// The other member cannot commit.
     #[error(
-        "{peer} has no quorum. If that server needs this member for a quorum, as in a pair, run \
-         `leasehold cluster replace {member}` on that server, and then repeat this command with \
-         the printed token"
+        "{peer} has no quorum. If it cannot form a quorum without this member (for example, in a \
+         two-member cluster), run `leasehold cluster replace {member}` on that server to get a \
+         new token, and then repeat this command with that token"
     )]
     NoQuorum { peer: String, member: MemberId },
     /// The operator's own authority has not certified the new id.

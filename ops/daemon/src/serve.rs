@@ -231,7 +231,7 @@ pub async fn serve(
     let stored = tokio::task::spawn_blocking(move || coverage.store(&member_of_coverage));
     if ended == Ended::Stopped {
         let suspended = running.member.suspend_drain_if_last();
-        within("the suspension of a drain", SUSPENSION_DEADLINE, suspended).await;
+        within("the handover to a drained server", SUSPENSION_DEADLINE, suspended).await;
         let shared = running.member.wait_until_pools_are_shared();
         let _ = tokio::time::timeout(SHARING_DEADLINE, shared).await;
     }

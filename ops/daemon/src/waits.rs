@@ -34,10 +34,12 @@ fn of_member(status: &ClusterStatus, globals: &Globals) -> Option<Wait> {
     let (kind, scope) = match (status.mode, status.repair) {
         (Mode::Isolated, _) => (
             WaitKind::Isolation,
-            format!("on {name}, expired leases and the addresses of other servers"),
+            format!(
+                "addresses with expired leases and other servers' free addresses (on {name} only)"
+            ),
         ),
         (Mode::Silent(SilentReason::NoQuorum | SilentReason::Starting), _) => {
-            (WaitKind::NoAuthority, format!("on {name}, all addresses"))
+            (WaitKind::NoAuthority, format!("all addresses (on {name} only)"))
         }
         (_, Some(Repair::KeepsBack { until })) => {
             return Some(Wait {
@@ -46,7 +48,10 @@ fn of_member(status: &ClusterStatus, globals: &Globals) -> Option<Wait> {
                 statement: "you accept a small risk of duplicate addresses".to_owned(),
                 ..without_quorum(
                     WaitKind::LostJournal,
-                    format!("the free addresses of {name}, and addresses whose leases expire"),
+                    format!(
+                        "{name}'s free addresses, and any address whose lease expires in the \
+                         meantime"
+                    ),
                     status.me,
                 )
             });

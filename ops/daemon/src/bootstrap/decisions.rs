@@ -69,8 +69,8 @@ pub(super) fn admits(
     let has_quorum = matches!(cluster.mode, MemberMode::Quorum | MemberMode::Sole);
     let replace = |obstacle| {
         format!(
-            "{obstacle}. If the former {name} is permanently lost, run `leasehold cluster replace \
-             {name}` on a server"
+            "{obstacle}. If the previous member named {name} is permanently lost, run `leasehold \
+             cluster replace {name}` on a server"
         )
     };
     match cluster.members.iter().find(|member| member.name == *name) {

@@ -32,8 +32,8 @@ impl BootstrapSecret {
         match text.trim() {
             text if text.len() >= SECRET_LEN_MIN => Ok(BootstrapSecret(text.to_owned())),
             _ => Err(format!(
-                "the secret needs at least {SECRET_LEN_MIN} random characters; create one with \
-                 `openssl rand -hex 32`"
+                "the secret must contain at least {SECRET_LEN_MIN} random characters; create one \
+                 with `openssl rand -hex 32`"
             )),
         }
     }

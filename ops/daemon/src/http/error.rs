@@ -53,7 +53,7 @@ pub(crate) enum ApiError {
         reason: String,
     },
     /// A page of another origin made the call with the cookie of a signed-in user.
-    #[error("cross-origin request refused; make this change in the console itself")]
+    #[error("cross-origin request refused; make this change from the Leasehold web console")]
     ForeignPage,
     /// The OpenID Connect provider cannot be asked.
     #[error("{reason}. Try again, or sign in with a token")]
@@ -84,9 +84,9 @@ pub(crate) enum ApiError {
     },
     /// Callers with valid tokens have all connections that the new one could get.
     #[error(
-        "too many open connections to this member: the limit is {PLACES_PER_ADDRESS} per address \
-         and {network_places} in total for remote hosts; close event streams or idle connections, \
-         or use another member"
+        "too many open connections to this member: remote hosts are limited to \
+         {PLACES_PER_ADDRESS} connections per address and {network_places} in total; close event \
+         streams or idle connections, or use another member"
     )]
     TooManyConnections {
         /// The most connections from other machines.
@@ -127,7 +127,7 @@ pub(crate) enum ApiError {
     /// A change would end more leases than its caller permits. Nothing was changed.
     #[error(
         "refused: {count} leases would be revoked or not renewed, but the limit is {max}; review \
-         the change with a dry run, and raise max_leases_ended if this is intended"
+         the change with a dry run, and raise the `max_leases_ended` parameter if this is intended"
     )]
     TooManyLeases {
         /// The leases that would end or not be renewed.
@@ -137,9 +137,9 @@ pub(crate) enum ApiError {
     },
     /// The caller does not name the revision of the configuration that it replaces.
     #[error(
-        "the request must identify the revision that it replaces: send the ETag of GET /v1/config \
-         in the If-Match header, or send * to replace any revision. The active revision is \
-         {in_force}"
+        "the request must identify the revision that it replaces: send the ETag returned by GET \
+         /v1/config in the If-Match header, or send * to replace any revision. The active \
+         revision is {in_force}"
     )]
     NoBase {
         /// The revision in force, and its origin.
@@ -199,7 +199,10 @@ pub(crate) enum ApiError {
         reason: String,
     },
     /// The change needs a version that is not in force. Nothing was changed.
-    #[error("refused: {too_new}, and the upgrade is waiting for {waits_for}")]
+    #[error(
+        "refused: {too_new}, but the cluster's upgrade to that data format is still waiting for \
+         {waits_for}"
+    )]
     NotInForce {
         /// The part of the change that is too new.
         too_new: TooNew,

@@ -110,7 +110,8 @@ async fn translate_replaces(
         return Ok(next.run(request).await);
     };
     let number = named.trim_start_matches("replaces=").parse::<u64>();
-    let number = number.map_err(|_| bad_request("`replaces` must be a revision number"))?;
+    let number =
+        number.map_err(|_| bad_request("the `replaces` parameter must be a revision number"))?;
     let active = api.backend.read(|view| view.globals().settings.as_revision());
     // A dry run did not compare revisions.
     let tag = match active.number == number || others.contains(&"dry_run=true") {

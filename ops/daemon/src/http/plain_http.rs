@@ -19,8 +19,8 @@ pub(super) fn answer<B>(request: &Request<B>, local: SocketAddr) -> Response {
     };
     if request.headers().contains_key(header::AUTHORIZATION) {
         let reason = format!(
-            "this port uses TLS; call https://{host}. The token was sent unencrypted and was not \
-             checked; replace the token if others could have captured the traffic"
+            "this port uses TLS; connect to https://{host}. The token was sent unencrypted and \
+             was not checked; replace the token if others could have captured the traffic"
         );
         return ApiError::BadRequest { reason }.into_response();
     }

@@ -78,8 +78,8 @@ impl<T: Record + Send, S: Send + Sync> FromRequest<S> for Records<T> {
                 Ok(Records { records, warnings: advisories.lines() })
             }
             Ok(_) => Err(bad_request(format!(
-                "the file has more than {CHANGES_LEN_MAX} rows; `leasehold host import` and \
-                 `leasehold lease import` accept files of any size"
+                "the file has more than {CHANGES_LEN_MAX} rows; to import a larger file, use \
+                 `leasehold host import` or `leasehold lease import`"
             ))),
             Err(problems) => Err(bad_request(problems.to_string())),
         }

@@ -18,7 +18,8 @@ pub(super) async fn refuse(request: Request) -> Result<Request, ApiError> {
     });
     match safeguard {
         Some(name) => {
-            let reason = format!("this call does not support `{name}`; nothing was changed");
+            let reason =
+                format!("this call does not support the `{name}` parameter; nothing was changed");
             Err(ApiError::BadRequest { reason })
         }
         None => Ok(request),

@@ -82,7 +82,10 @@ fn describe() {
     let gauge = |name: &'static str, text: &'static str| describe_gauge!(name, Unit::Count, text);
     gauge("leasehold_build_info", "Always 1; the label contains the program version.");
     gauge("leasehold_member_info", "Always 1; the labels contain this member's ID, name and role.");
-    gauge("leasehold_mode", "1 for the member's current mode, 0 for the other modes.");
+    gauge(
+        "leasehold_mode",
+        "The member's operating mode: 1 for the current mode, and 0 for all other modes.",
+    );
     gauge("leasehold_leader", "1 if this member is the leader.");
     gauge("leasehold_raft_term", "The current Raft term known to this member.");
     gauge("leasehold_raft_last_log_index", "Index of the last entry in this member's Raft log.");
@@ -181,8 +184,8 @@ fn describe() {
     gauge("leasehold_cluster_info", "Always 1; the label contains the cluster ID.");
     gauge(
         "leasehold_pool_size",
-        "Number of addresses or delegated prefixes in a pool. `kind` is ipv4, ipv6 or prefix, and \
-         `name` is the name of the subnet or the prefix pool.",
+        "Number of addresses or delegated prefixes in a pool. The `kind` label is ipv4, ipv6 or \
+         prefix, and the `name` label is the name of the subnet or the prefix pool.",
     );
     gauge("leasehold_pool_leased", "Active leases in a pool.");
     gauge(
@@ -190,13 +193,22 @@ fn describe() {
         "Addresses or prefixes in a pool that are available to new clients, across all servers.",
     );
     gauge("leasehold_addresses", "Number of leases in a pool, by state.");
-    gauge("leasehold_free_addresses", "Free addresses in a pool that a server can assign.");
+    gauge(
+        "leasehold_free_addresses",
+        "Number of free addresses that each server can assign from a pool.",
+    );
     gauge("leasehold_leases6", "Number of IPv6 address or prefix leases in a pool, by state.");
-    gauge("leasehold_free_addresses6", "Free addresses in an IPv6 pool that a server can assign.");
-    gauge("leasehold_free_prefixes", "Free prefixes in a pool that a server can delegate.");
+    gauge(
+        "leasehold_free_addresses6",
+        "Number of free addresses that each server can assign from an IPv6 pool.",
+    );
+    gauge(
+        "leasehold_free_prefixes",
+        "Number of free prefixes that each server can delegate from a pool.",
+    );
     gauge(
         "leasehold_waiting_prefixes",
-        "Prefixes in a pool that are blocked by overlapping leases of a different prefix length.",
+        "Prefixes in a pool that are blocked by overlapping leases with a different prefix length.",
     );
     // The exporter keeps one text for each name, whatever the kind of the metric.
     for (name, text) in storage::metrics::METRICS.iter().chain(replication_raft::metrics::METRICS) {

@@ -96,7 +96,10 @@ pub const EVENTS: &[(&str, &str)] = &[
         "Received a signal to stop. If this member is the leader, it transfers leadership before \
          stopping.",
     ),
-    (STOPPED, "Member stopped cleanly. If this line is missing, the process was killed."),
+    (
+        STOPPED,
+        "Member stopped cleanly. If the process exited without logging this event, it was killed.",
+    ),
     (FAILED, "Stopping because of a fatal error. Fix the error, then start the member again."),
     (
         MEMBER_ID_CHANGED,
@@ -134,9 +137,9 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         SIGN_IN_WITHOUT_ROLE,
-        "The identity provider authenticated a user, but none of the user's groups is listed in \
-         `admin.oidc.group`. If the `groups` field is empty, check the `groups_claim` and `scopes` \
-         settings.",
+        "The identity provider authenticated a user, but none of the user's groups are listed in \
+         `admin.oidc.group`. If the `groups` field is empty, check the `groups_claim` and \
+         `scopes` settings.",
     ),
     (
         EMAIL_VERIFICATION_UNKNOWN,
@@ -185,9 +188,10 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         CERTIFICATE_OF_OWN_CA,
-        "The name constraints of the cluster's CA exclude the admin port's address, so this server \
-         has signed its admin certificate with its own key. API clients must also trust the \
-         certificate that `leasehold cluster certificates --authority` prints on this server.",
+        "The name constraints of the cluster's CA exclude the admin port's address, so this \
+         server has signed its admin certificate with its own CA instead. API clients must also \
+         trust the certificate that `leasehold cluster certificates --authority` prints on this \
+         server.",
     ),
     (
         CERTIFICATE_NOT_RENEWED,
@@ -198,8 +202,9 @@ pub const EVENTS: &[(&str, &str)] = &[
     (PEER_BACK, "Another member is reachable again."),
     (
         COVERAGE_NOT_STORED,
-        "Cannot save the record of which relay agents reach this server. After a restart, relay \
-         agents may be listed as unconfirmed until they forward another request.",
+        "Cannot save the record of which relay agents reach this server. After a restart, the \
+         server may not know that a relay agent can reach it until that relay agent forwards \
+         another request.",
     ),
     (
         BOOTSTRAP_WAITS,
@@ -207,8 +212,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         BOOTSTRAP_REFUSED,
-        "A new or reinstalled member listed in `[bootstrap]` was not admitted; see `reason` for \
-         the next step.",
+        "A new or reinstalled member listed in `[bootstrap]` was not admitted to the cluster; the \
+         `reason` field explains why and what to do.",
     ),
     (
         STOP_OVERDUE,
@@ -244,9 +249,9 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         TEST_VERSION_SET,
-        "LEASEHOLD_PRETEND_VERSION is set, but this variable is intended only for tests. The \
-         release that this member is imitating may be unable to read this member's data. Unset the \
-         variable.",
+        "LEASEHOLD_PRETEND_VERSION is set, but this variable is intended only for tests. It makes \
+         this member imitate another release, but that release may be unable to read the data \
+         that this member writes. Unset the variable.",
     ),
     (
         "mode_changed",
@@ -255,8 +260,9 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "quorum_lost",
-        "A member is unreachable or has stopped serving clients. The other servers answer its \
-         clients, and take over its free addresses once that member can no longer assign them.",
+        "A member is unreachable or has stopped serving clients. The other servers will answer \
+         its clients, and will take over its free addresses once that member can no longer assign \
+         them.",
     ),
     (
         "contact_lost",
@@ -266,7 +272,7 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "journal_merged",
-        "The leases that this member granted without a quorum have been replicated.",
+        "The leases that this member granted while it had no quorum have been replicated.",
     ),
     ("cluster_founded", "Created a new single-member cluster on this server."),
     (
@@ -276,13 +282,13 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "member_removed",
-        "A member was removed permanently. Its addresses are held while its clients may still be \
-         using them; see `cluster status`.",
+        "A member was removed permanently. Its addresses will not be reassigned while clients may \
+         still be using them; see `cluster status`.",
     ),
     (
         "drain_done",
-        "Drain complete: the member can be stopped without affecting clients. Logged by the \
-         leader.",
+        "Drain complete: the member can be stopped without affecting clients. This event is \
+         logged by the leader.",
     ),
     (
         "sender_rate_exceeded",
@@ -322,8 +328,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "clock_skewed",
         "Another member's clock differs from this member's clock by more than 5 seconds. Leases \
-         are not affected, but timestamps in logs and the console are. Check time synchronization \
-         on both machines.",
+         are not affected, but timestamps in the logs and the console may be wrong. Check time \
+         synchronization on both machines.",
     ),
     (
         "partner_down_automatic",
@@ -348,15 +354,15 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "peer_far_away",
-        "High latency: the round-trip time to another member is too long. The `millis` field shows \
-         the measured time; a cluster supports at most 200 ms. If that member is nearby, its link \
-         or CPU is overloaded.",
+        "High latency: the round-trip time to another member is too high. The `millis` field \
+         shows the measured time; a cluster supports at most 200 ms. If that member is nearby, \
+         its link or CPU is overloaded.",
     ),
     (
         "peer_refused",
-        "Refused a connection to the peer port; see `reason`. This is expected if the caller \
-         belongs to another cluster, or belonged to this cluster before it was restored from a \
-         backup. Otherwise an address is misconfigured.",
+        "Refused a connection to the peer port; see `reason`. This is expected if the remote host \
+         belongs to another cluster, or was a member before this cluster was restored from a \
+         backup. Otherwise, check the configured peer addresses.",
     ),
     (
         "peer_connection_failed",
@@ -399,7 +405,7 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "ping_check_impossible",
-        "Cannot open an ICMP socket, so addresses are offered without `ping_check`. Grant \
+        "Cannot open an ICMP socket, so addresses are offered without a ping check. Grant \
          CAP_NET_RAW, or add the service's group to net.ipv4.ping_group_range, and restart the \
          service.",
     ),
@@ -425,8 +431,9 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "ledger_pointer_repaired",
-        "The file `ledger-current` in the data directory was missing or damaged. The member opened \
-         the only lease database in that directory and recreated the file. Check the disk.",
+        "The file `ledger-current` in the data directory was missing or damaged. This file \
+         records which lease database is in use. The member found only one database, so it opened \
+         that database and recreated the file. Check the disk.",
     ),
     (
         "listen_address_absent",
@@ -454,7 +461,7 @@ pub const EVENTS: &[(&str, &str)] = &[
     ("dns_server_answers_again", "A DNS server is responding again."),
     (
         "dns_server_unreachable",
-        "None of the zone's DNS servers is responding. Updates are queued and retried at least \
+        "None of the zone's DNS servers are responding. Updates are queued and retried at least \
          once a minute.",
     ),
     (
@@ -478,13 +485,13 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "leasequery_priority_failed",
-        "Cannot lower the priority of the leasequery thread, so a bulk query may delay DHCP \
+        "Cannot lower the priority of the leasequery thread, so a bulk leasequery may delay DHCP \
          replies.",
     ),
     (
         "leasequery_accept_failed",
         "Cannot accept a leasequery connection, usually because the process is out of file \
-         descriptors. The member retries.",
+         descriptors. The member will retry.",
     ),
     (
         "leasequery_connections_abandoned",
@@ -492,8 +499,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "drain_started",
-        "Drain started: the member's clients, free addresses and leadership are moving to the \
-         other servers.",
+        "Drain started: the member is handing over its clients and free addresses to the other \
+         servers. If it is the leader, it also transfers leadership.",
     ),
     (
         "drain_ended",
@@ -501,36 +508,41 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "drain_given_up",
-        "The leader canceled the drain of this member, because no other server is available. Drain \
-         this member again when another server is back.",
+        "The leader returned a drained member to service, because no other server is available. \
+         Drain the member again when another server is back.",
     ),
     (
         "promotion_failed",
-        "A member has caught up, but could not be promoted to voter. The leader retries. If this \
-         repeats, check the connectivity between the members with `cluster status`.",
+        "A member has caught up, but could not be promoted to voter. The leader will retry. If \
+         this repeats, check the connectivity between the members with `cluster status`.",
     ),
     (
         "voters_not_reduced",
         "A drained member could not be demoted and is still a voter, so do not stop it yet. The \
-         leader retries.",
+         leader will retry.",
     ),
-    ("voter_added", "A member was promoted to voter, after catching up or at the end of a drain."),
+    (
+        "voter_added",
+        "A member was promoted to voter, because it has caught up with the leader or is no longer \
+         drained.",
+    ),
     (
         "drained_member_vote_removed",
         "A drained member was demoted to non-voter, so that the other members keep a quorum when \
-         it stops. It continues to replicate, and votes again when it is undrained.",
+         it stops. It continues to replicate, and becomes a voter again when it returns to \
+         service.",
     ),
     (
         "quorum_stands_still",
         "Replication stalled: the leader is reachable, but nothing has been committed for two \
-         seconds, or commits are too slow for clients. A disk is hung or slow, most likely the \
-         leader's. This member continues to serve clients without a quorum. See \
-         leasehold_disk_oldest_write_seconds.",
+         seconds, or commits are too slow to answer clients in time. A disk is hung or slow, most \
+         likely the leader's. This member continues to serve clients without a quorum. Check the \
+         metric leasehold_disk_oldest_write_seconds.",
     ),
     (
         "return_timed_out",
-        "This member timed out while trying to rejoin the quorum. It will stay in its current mode \
-         and retry later.",
+        "This member timed out while resynchronizing with the cluster after a loss of quorum. It \
+         will stay in its current operating mode and retry later.",
     ),
     (
         "member_replaced",
@@ -550,9 +562,10 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "disk_failed",
-        "A disk write or sync failed. The member serves no clients until it restarts. Check the \
-         disk and its free space. The member restarts automatically if it ran out of file \
-         descriptors, if a file is damaged, or once a full disk has free space again.",
+        "A disk write or sync failed. The member will not serve clients until it restarts. Check \
+         the disk and its free space. If the cause was a damaged file or a lack of file \
+         descriptors, the member restarts automatically. If the disk is full, the member restarts \
+         as soon as space is freed.",
     ),
     (
         DISK_HAS_ROOM,
@@ -560,23 +573,23 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "paused_or_clock_stepped",
-        "The process was paused, or the clock jumped forward. The `seconds` field shows the length \
-         of the gap. The member treats this as a restart.",
+        "The process was paused, or the clock jumped forward. The `seconds` field shows the \
+         length of the gap. The member behaves as if it had just restarted.",
     ),
     (
         "serving_without_partner",
-        "This server is serving clients without its partner. It has not reached the partner since \
-         starting or resuming from a pause, and has no evidence that the partner is running. It \
-         runs in isolated mode and pings addresses before offering them. Start or reconnect the \
-         partner.",
+        "This server is serving clients without its partner. The partner has been unreachable \
+         since this process started (or resumed after being paused), and there is no evidence \
+         that the partner is running. This server grants only short leases and pings addresses \
+         before offering them. Start or reconnect the partner.",
     ),
     (
         "partner_may_serve",
         "The partner may be serving clients independently of this server; the `sign` field shows \
-         the evidence. If the evidence came from the partner itself, this server will stop serving \
-         clients when its time limit for running without a quorum expires. If the evidence came \
-         from client messages, only new leases are restricted. Run `leasehold status` for the next \
-         step.",
+         the evidence. If the evidence came from the partner itself, this server will stop \
+         serving clients when its time limit for running without a quorum expires. If the \
+         evidence came from client messages, this server continues to renew leases, but may stop \
+         assigning new addresses. Run `leasehold status` for the next step.",
     ),
     (
         "store_damaged",
@@ -593,15 +606,16 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "history_damaged",
         "The lease history is damaged. Its files were moved to the directory named in the \
-         `set_aside` field. The member continues to serve, and rebuilds the history from another \
-         server and from the intact parts of these files. Check the disk, and delete that \
+         `set_aside` field. The member continues to serve clients, and rebuilds the history from \
+         another server and from the intact parts of these files. Check the disk, and delete that \
          directory after a day.",
     ),
     (
         "history_end_lost",
-        "The lease history lost its most recent writes, although they had been synced to disk; the \
-         `writes` field shows how many. The member replays them from its Raft log. Under heavy \
-         load, events from the last minute may be missing. Check the disk.",
+        "The lease history lost its most recent writes, although they had been synced to disk; \
+         the `writes` field shows how many were lost. The member replays them from its Raft log. \
+         If the member was under heavy load, events from the last minute may be missing. Check \
+         the disk.",
     ),
     (
         "store_damage_kept",
@@ -611,14 +625,15 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "rebuild_waits",
-        "The member has replaced damaged files, and will not serve clients until the listed \
-         members respond. Start those members. If they are permanently lost, run `cluster rejoin`, \
-         or `cluster partner-down` if there is no quorum.",
+        "The member has replaced damaged files, and will not serve clients until the members \
+         listed in this event respond. Start those members. If they are permanently lost and the \
+         rest of the cluster has a quorum, run `cluster rejoin`. If they are permanently lost and \
+         there is no quorum, run `cluster partner-down`.",
     ),
     (
         "journal_lost",
-        "The damaged log may have held leases that this server granted without a quorum, and that \
-         exist on no other disk. The affected clients will get no reply when they renew, and will \
+        "The damaged log may have contained the only copy of leases that this server granted \
+         while it had no quorum. The affected clients will get no reply when they renew, and will \
          then request a new address.",
     ),
     (
@@ -635,14 +650,14 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "majority_damaged",
-        "A majority of the members had damaged logs, so the most recent leases and changes may be \
-         missing. Known leases are still renewed. New clients will not be served until the longest \
-         lease time has passed, or until you run `cluster resume`.",
+        "A majority of the members had damaged Raft logs, so the most recent leases and changes \
+         may be missing. Known leases are still renewed. New clients will not be served until the \
+         longest lease time has passed, or until you run `cluster resume`.",
     ),
     (
         "store_repaired",
-        "The member has rebuilt its damaged files, and no addresses remain in hold-down because of \
-         the damage.",
+        "The member has rebuilt its damaged files, and the addresses that were withheld as a \
+         precaution are available again.",
     ),
     (
         "new_epoch_prepared",
@@ -659,8 +674,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "leases_handed_over",
-        "This member has transferred all its leases to the cluster. Its old data is no longer \
-         needed.",
+        "This rejoining member has transferred all the leases from its old data to the cluster. \
+         The old data is no longer needed.",
     ),
     ("hand_over_refused", "Refused a lease transfer from another member; see `reason`."),
     (
@@ -670,21 +685,22 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "former_member_replaced",
-        "A member from before the cluster was restored is reachable again and has stopped serving \
-         clients. Run `cluster rejoin` on that member.",
+        "A member of the original cluster is reachable again and has stopped serving clients, \
+         because the cluster has since been restored from a backup. Run `cluster rejoin` on that \
+         member to add it to the restored cluster.",
     ),
     (
         "former_member_runs",
-        "A member from before the cluster was restored is still running and has refused to stop \
-         serving clients; see `reason`. Shut that member down, because it may assign duplicate \
-         addresses.",
+        "This cluster was restored from a backup, but a member of the original cluster is still \
+         running and has refused to stop serving clients; see `reason`. Shut that member down, \
+         because it may assign duplicate addresses.",
     ),
     (
         "second_cluster_runs",
-        "Split cluster: another member is running as a separate cluster after a restore, a \
-         partner-down or a second `cluster init`, and neither side has stopped. The `member` field \
-         is that member's ID, or 0 if the ID is unknown. Shut one side down: both may assign the \
-         same addresses.",
+        "Split cluster: another member is running as a separate cluster. This can happen when a \
+         backup is restored, partner-down is declared, or `cluster init` is run twice. The \
+         `member` field is the other member's ID, or 0 if the ID is unknown. Shut down one of the \
+         two clusters, because both may assign the same addresses.",
     ),
     (
         "peer_addresses_not_stored",
@@ -694,21 +710,24 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "predecessor_removed",
         "A reinstalled machine has joined with the name and address of an unreachable member, so \
-         the old member was removed. The old member's free addresses are held for the MCLT.",
+         the old member was removed. The old member's free addresses will not be assigned until \
+         the MCLT has passed.",
     ),
     (
         "drain_suspended",
-        "Drain suspended, because the last active server is stopping. The drained member will \
-         serve clients until the stopped server is running again.",
+        "A drained server is temporarily returning to service, because the last active server is \
+         stopping. The drained server will serve clients until the stopped server is running \
+         again.",
     ),
     (
         "drain_resumed",
-        "This server is running again, so the other member's suspended drain has resumed.",
+        "This server is running again, so the server that temporarily took over its clients is \
+         being drained again.",
     ),
     (
         "peer_report_malformed",
-        "Cannot decode a message from another member. Check that the members run the same or \
-         consecutive releases.",
+        "Cannot decode a message from another member. Check that the members run the same \
+         release, or releases that are at most one version apart.",
     ),
 ];
 

@@ -57,7 +57,7 @@ impl Reload {
         let reason = match self.source.read().map(|config| config.with_id(self.config.id)) {
             Ok(config) if config == self.config => return,
             Ok(_) => "member.toml has changed".to_owned(),
-            Err(error) => format!("the next start will fail: {}", chain(&error)),
+            Err(error) => format!("the service will fail to restart: {}", chain(&error)),
         };
         tracing::warn!(target: targets::RELOAD, event = events::RESTART_REQUIRED, reason);
     }

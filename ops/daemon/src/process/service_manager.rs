@@ -75,7 +75,9 @@ impl DiskTest {
             let ((done, running), path) = (mpsc::channel(), self.file.clone());
             thread::spawn(move || {
                 let _ = File::create(path).and_then(|mut file| {
-                    file.write_all(b"Only shows that the disk answers.\n")?;
+                    file.write_all(
+                        b"Leasehold writes this file to check that the disk is responding.\n",
+                    )?;
                     file.sync_all()
                 });
                 drop(done);

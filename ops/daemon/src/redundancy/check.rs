@@ -105,8 +105,8 @@ impl<'e> Stop<'e> {
         let Member { id, name, role, contact, mode, reason, .. } = self.member;
         let is_server = *role == MemberRole::Server;
         if !contact || !self.evidence.servers.contains_key(id) {
-            let advice = "Start the member, or restore its network connection. It may be serving clients \
-                 in isolation.";
+            let advice = "Start the member, or restore its network connection. If it is running \
+                          but cut off from the cluster, it may still be serving clients.";
             return Some(obstacle(
                 ObstacleKind::NoReport,
                 format!("{name} is not responding"),
@@ -190,7 +190,7 @@ impl<'e> Stop<'e> {
         families.into_iter().filter(is_lacking).map(|(.., protocol, section)| {
             obstacle(
                 ObstacleKind::Family,
-                format!("No other server serves {protocol}"),
+                format!("No other server provides {protocol} service"),
                 format!(
                     "Add a `[{section}]` section to member.toml on another server, and restart \
                      that server."
@@ -218,9 +218,9 @@ impl<'e> Stop<'e> {
         let unconfirmed = first_of(&unconfirmed).map(|relays| {
             obstacle(
                 ObstacleKind::UnconfirmedRelay,
-                format!("{relays} has not forwarded a client request to another server yet"),
-                "Check that the relay agent forwards to all servers, and wait for its next client \
-                 request. `leasehold cluster relays` lists the relay agents.",
+                format!("{relays} has not forwarded a client request to any other server yet"),
+                "Check that the relay agent forwards to all servers, and wait until it forwards \
+                 another client request. `leasehold cluster relays` lists the relay agents.",
             )
         });
         certain.into_iter().chain(unconfirmed)
@@ -237,7 +237,8 @@ impl<'e> Stop<'e> {
         Some(obstacle(
             ObstacleKind::Addresses,
             format!("No other server has free addresses in {pool} yet"),
-            "Wait a few seconds. If this persists, `leasehold wait list` shows the reason.",
+            "Wait a few seconds. If this persists, run `leasehold wait list` to see why the \
+             addresses are unavailable.",
         ))
     }
 }

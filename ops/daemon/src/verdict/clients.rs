@@ -32,9 +32,9 @@ pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
         let pools = evidence.pools6.iter().filter(|it| it.size != 1 || refuses6);
         all.extend(pools.filter_map(pool6).map(of_ipv6));
     }
-    all.extend(unserved(findings().flat_map(|it| &it.unserved), "address", "mac"));
+    all.extend(unserved(findings().flat_map(|it| &it.unserved), "an address", "mac"));
     all.extend(
-        unserved(findings().flat_map(|it| &it.unserved6), "IPv6 lease", "duid").map(of_ipv6),
+        unserved(findings().flat_map(|it| &it.unserved6), "an IPv6 lease", "duid").map(of_ipv6),
     );
     let lacks_addresses = !all.is_empty();
     all.splice(..0, evidence.cluster.waits.iter().filter_map(|it| wait(it, lacks_addresses)));
@@ -77,19 +77,25 @@ fn wait(wait: &Wait, lacks_addresses: bool) -> Option<ServiceProblem> {
         WaitKind::UnseenLeases => (
             ProblemKind::UnseenLeases,
             Critical,
-            "Leases may be missing after a restore, a partner-down or log damage",
+            "Leases may be missing because a backup was restored, partner-down was declared, or \
+             the Raft log was damaged",
         ),
         WaitKind::UnseenLeases6 => (
             ProblemKind::UnseenLeases,
             Critical,
-            "IPv6 leases may be missing after a restore, a partner-down or log damage",
+            "IPv6 leases may be missing because a backup was restored, partner-down was declared, \
+             or the Raft log was damaged",
         ),
-        WaitKind::LostServer => {
-            (ProblemKind::Wait, Warning, "Addresses are held after a server failure")
-        }
-        WaitKind::LostJournal => {
-            (ProblemKind::Wait, Warning, "Addresses are held because lease records were lost")
-        }
+        WaitKind::LostServer => (
+            ProblemKind::Wait,
+            Warning,
+            "Some addresses are temporarily unavailable after a server failure",
+        ),
+        WaitKind::LostJournal => (
+            ProblemKind::Wait,
+            Warning,
+            "Some addresses are temporarily unavailable because lease records were lost",
+        ),
         // The problem of the member names the others.
         _ => return None,
     };
@@ -98,7 +104,8 @@ fn wait(wait: &Wait, lacks_addresses: bool) -> Option<ServiceProblem> {
     let advice = match severity == Critical || lacks_addresses {
         true => format!("If {}, run `{}`.", wait.statement, wait.command),
         false => {
-            "No action is needed while the pools have free addresses. See `leasehold wait list`."
+            "No action is needed as long as the pools have free addresses. See `leasehold wait \
+             list`."
                 .to_owned()
         }
     };
@@ -114,8 +121,9 @@ fn pool(pool: &PoolTrend, evidence: &Evidence) -> Option<ServiceProblem> {
         vpn: pool.vpn.clone(),
         ..found
     };
-    let advice = "Enlarge the pool, or shorten the lease time if many of its clients have left the \
-                  network. `leasehold wait list` shows the addresses that are in hold-down.";
+    let advice = "Enlarge the pool, or shorten the lease time if many of its clients have left \
+                  the network. `leasehold wait list` shows the addresses that cannot be \
+                  reassigned yet.";
     if *free == 0 {
         let title = format!("{name} has no free addresses in {range}");
         let detail = "New clients cannot get an address from this pool. Existing leases are not \
@@ -148,11 +156,13 @@ fn pool6(usage: &PoolUsage6) -> Option<ServiceProblem> {
     let mut detail = format!("Available to new clients: {free} of {size}.");
     if *waiting > 0 {
         detail += &format!(
-            " {waiting} prefixes are blocked until leases of a different prefix length expire."
+            " {waiting} prefixes are blocked until overlapping leases with a different prefix \
+             length expire."
         );
     }
     let advice = "Add a pool. If many clients have left the network, you can instead shorten the \
-                  valid lifetime or the `hold` time.";
+                  valid lifetime or the time for which expired prefixes are kept for their \
+                  subscribers (`hold`).";
     let found = problem(kind, severity, title, detail, advice);
     Some(ServiceProblem {
         subnet: subnet.map(ToString::to_string),
@@ -179,12 +189,12 @@ fn unserved<'e>(
             _ => ProblemKind::Unserved,
         };
         let clients = match all.len() {
-            1 => "One client gets".to_owned(),
-            CLIENTS_MAX.. => format!("{CLIENTS_MAX} or more clients get"),
-            count => format!("{count} clients get"),
+            1 => "One client".to_owned(),
+            CLIENTS_MAX.. => format!("{CLIENTS_MAX} or more clients"),
+            count => format!("{count} clients"),
         };
         let UnservedClient { name, place, .. } = newest;
-        let title = format!("{clients} no {lease} (`{reason}`)");
+        let title = format!("{clients} cannot get {lease} (`{reason}`)");
         let detail = format!(
             "The most recently affected client was {name} {place}; see `leasehold why --{flag} \
              {name}`."

@@ -17,31 +17,31 @@ const REJOIN: &str = "Run `leasehold cluster rejoin` on the affected member.";
 
 /// For each reason of silence: what it says about the server, and what to do.
 const SILENT: [(&str, &str, &str); 8] = [
-    ("starting", "has not reached the other members since it started", PARTNER_DOWN),
+    ("starting", "has been unable to reach the other members since it started", PARTNER_DOWN),
     ("no_quorum", "has lost quorum and cannot grant leases on its own", PARTNER_DOWN),
     (
         "returning",
-        "is replicating the leases that it granted without a quorum",
+        "is replicating the leases that it granted while it had no quorum",
         "No action is needed. The member will resume service automatically.",
     ),
     (
         "not_a_voter",
         "is new or drained, so it cannot serve clients without the other members",
-        "Start the other members. A new member then starts serving automatically. For a drained \
-         member, run `leasehold cluster undrain`.",
+        "Start the other members. If this member is new, it will then start serving clients \
+         automatically. If it is drained, run `leasehold cluster undrain`.",
     ),
-    ("disk_slow", "is not serving because its disk writes are stalled", "Check the disk."),
+    ("disk_slow", "is not serving clients because its disk writes are stalled", "Check the disk."),
     (
         "disk_failed",
-        "is not serving because of a disk error or a damaged file",
+        "is not serving clients because of a disk error or a damaged file",
         "See the `disk_failed` event in the member's log. The member repairs a damaged file \
          automatically within a minute, and resumes service as soon as space is freed on a full \
-         disk. Otherwise, repair the disk and restart the service.",
+         disk. For any other disk error, repair the disk and restart the service.",
     ),
-    ("replaced", "was replaced: the cluster has continued without it", REJOIN),
+    ("replaced", "was replaced and is no longer part of the cluster", REJOIN),
     (
         "state_differs",
-        "is not serving because its database differs from those of all other members",
+        "is not serving clients because its database differs from those of all other members",
         REJOIN,
     ),
 ];
@@ -73,9 +73,9 @@ pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
     if cluster.members.is_empty() || waits_for_voters {
         let advice = match cluster.rebuilding {
             true => {
-                "Start the members listed in the `rebuild_waits` event. If the rest of the cluster \
-                 has a quorum without those members, run `leasehold cluster rejoin` here. If all \
-                 other members are powered off, run `leasehold cluster partner-down`."
+                "Start the members listed in the `rebuild_waits` log event. If the rest of the \
+                 cluster has a quorum without those members, run `leasehold cluster rejoin` here. \
+                 If all other members are powered off, run `leasehold cluster partner-down`."
             }
             false => {
                 "Make sure that all other members are running and reachable. Run `leasehold status` \
@@ -109,11 +109,13 @@ fn second_cluster(evidence: &Evidence) -> Option<ServiceProblem> {
             0 => "Members of another cluster keep connecting to this cluster".to_owned(),
             _ => format!("Member {other} is running as a separate copy of this cluster"),
         },
-        "A restore, a partner-down or a second `cluster init` has split the cluster, and neither \
-         side has stopped. Both may assign the same addresses.",
-        "Shut down the side that should not be serving clients, such as a member created to test a \
-         restore. If you want to keep a restored member that is still in hold-down, run `leasehold \
-         cluster resume` on it; this stops the old members from serving clients.",
+        "The cluster has split in two because a backup was restored, partner-down was declared, \
+         or `cluster init` was run twice. Both clusters are running and may assign the same \
+         addresses.",
+        "Shut down the cluster that should not be serving clients (for example, one that was \
+         created to test a backup). To keep a restored cluster that has not resumed service yet, \
+         run `leasehold cluster resume` on the restored member; the original members will then \
+         stop serving clients.",
     ))
 }
 
@@ -185,10 +187,10 @@ fn with_sign(mut found: ServiceProblem, member: &Member, evidence: &Evidence) ->
              (`{sign}`)."
         );
         if [Sign::OtherServerChosen, Sign::UnknownLease].iter().any(|it| it.as_str() == sign) {
-            found.detail += " The evidence came from a client, so leases are still renewed. If \
-                             such evidence arrives from three subscriber lines, this server will \
-                             stop assigning new addresses until the partner is reachable or this \
-                             server restarts.";
+            found.detail += " The only evidence is a client message, so this server continues to \
+                             renew leases. If clients on three different subscriber lines send \
+                             such messages, this server will stop assigning new addresses until \
+                             the partner is reachable or this server restarts.";
         }
         found.advice = "Restore connectivity to the partner. If the partner has taken over as the \
                         only server, run `leasehold cluster rejoin` here. If the partner is \
@@ -200,9 +202,9 @@ fn with_sign(mut found: ServiceProblem, member: &Member, evidence: &Evidence) ->
 
 fn stand_ins(evidence: &Evidence) -> String {
     match &evidence.serving()[..] {
-        [] => "No reachable server is answering that member's clients.".to_owned(),
-        [only] => format!("{only} is answering that member's clients."),
-        all => format!("{} are answering that member's clients.", all.join(" and ")),
+        [] => "No reachable server has taken over this server's clients.".to_owned(),
+        [only] => format!("{only} has taken over this server's clients."),
+        all => format!("{} have taken over this server's clients.", all.join(" and ")),
     }
 }
 
@@ -219,7 +221,8 @@ fn contact(member: &Member, evidence: &Evidence) -> Option<ServiceProblem> {
             Warning,
             format!("{name} has been unreachable{}", since.unwrap_or_default()),
             detail + " If another member also fails, clients may lose service.",
-            "Start the member's machine or service. The member will catch up automatically.",
+            "Make sure that the member's machine and the leasehold service are running. The \
+             member will then catch up automatically.",
         ));
     }
     let (from, to) = if member.heard { (name, &me) } else { (&me, name) };
@@ -227,10 +230,13 @@ fn contact(member: &Member, evidence: &Evidence) -> Option<ServiceProblem> {
         problem(
             ProblemKind::OneWay,
             Notice,
-            format!("{from} can connect to {to}, but not the reverse"),
+            format!("{from} can connect to {to}, but {to} cannot connect to {from}"),
             "Clients are not affected, but the connection between the two members is less \
              resilient.",
-            format!("Allow traffic from {to} to the peer port of {from} in firewalls and routes."),
+            format!(
+                "Make sure that firewall rules and routing allow {to} to reach the peer port on \
+                 {from}."
+            ),
         )
     })
 }
@@ -253,8 +259,8 @@ fn drained(member: &Member, evidence: &Evidence) -> Option<ServiceProblem> {
         return Some(problem(
             ProblemKind::Drained,
             Notice,
-            format!("The drain of {name} is suspended"),
-            format!("The drained server is serving clients until {server} is running again."),
+            format!("{name} was drained, but is temporarily back in service"),
+            format!("The drained server will serve clients until {server} is running again."),
             format!(
                 "To keep the server in service afterwards, run `leasehold cluster undrain {}`.",
                 member.id
@@ -263,7 +269,7 @@ fn drained(member: &Member, evidence: &Evidence) -> Option<ServiceProblem> {
     }
     member.drain.as_ref().filter(|drain| drain.done)?;
     let advice = match member.drained_until_restart {
-        true => "The server will return to service when it restarts. To end the drain earlier",
+        true => "The server will return to service when it restarts. To return it to service now",
         false => "When the maintenance is done",
     };
     Some(problem(

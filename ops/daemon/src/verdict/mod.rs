@@ -85,21 +85,27 @@ pub(crate) fn judge(evidence: &Evidence) -> Verdict {
         .any(|it| it.kind == ProblemKind::MissingFamily && it.severity == Severity::Critical);
     let (all_served, headline) = match serving[..] {
         [] if evidence.lacks_data() => (false, "This member's data is incomplete".to_owned()),
-        _ if cluster.config_revision == 0 => (false, "No clients are served yet".to_owned()),
+        _ if cluster.config_revision == 0 => (false, "DHCP service has not started yet".to_owned()),
         [] if evidence.servers().all(|server| server.contact) => {
-            (false, "No clients are served".into())
+            (false, "No clients are being served".into())
         }
         [] => (false, "No reachable server is serving clients".to_owned()),
         _ if has(ProblemKind::SecondCluster) => (false, "A second cluster is running".to_owned()),
         _ if lacks_family || lacking.into_iter().any(has) => {
-            (false, "Some clients get no address".to_owned())
+            (false, "Some clients cannot get an address".to_owned())
         }
-        _ if may_lack.into_iter().any(has) => (false, "Some clients may get no address".into()),
-        _ if cluster.mode == MemberMode::Isolated => {
-            (true, format!("{} serves all clients that reach it", evidence.name_of(cluster.member)))
+        _ if may_lack.into_iter().any(has) => {
+            (false, "Some clients may be unable to get an address".into())
         }
+        _ if cluster.mode == MemberMode::Isolated => (
+            true,
+            format!(
+                "{} is serving all clients that can reach it",
+                evidence.name_of(cluster.member)
+            ),
+        ),
         [only] if evidence.servers().count() > 1 => {
-            (true, format!("All clients are served, by {only} alone"))
+            (true, format!("All clients are served, but {only} is the only active server"))
         }
         _ => (true, "All clients are served".to_owned()),
     };

@@ -22,7 +22,7 @@ pub(super) fn problems(evidence: &Evidence) -> impl Iterator<Item = ServiceProbl
     });
     let (unserved, exposed): (Vec<&Relay>, Vec<&Relay>) = uncovered.partition(is_unserved);
     let unserved = first_of(&unserved).map(|relays| {
-        let title = format!("{relays} does not reach any server that is in service");
+        let title = format!("{relays} is not reaching any server that is in service");
         let detail = "Clients on that network cannot get a lease. `leasehold cluster relays` shows \
                       which servers each relay agent reaches.";
         let advice = unserved[0].advice(cluster);

@@ -67,19 +67,23 @@ fn each_state_of_a_member_is_named() {
         |cluster, members, expected: &[&str]| assert_eq!(said(&pair(&cluster, members)), expected);
     let well = "All clients are served";
     check(usual(), [usual(), usual()], &[well]);
-    check(json!({ "config_revision": 0 }), [usual(), usual()], &["No clients are served yet"]);
+    check(
+        json!({ "config_revision": 0 }),
+        [usual(), usual()],
+        &["DHCP service has not started yet"],
+    );
     let no_contact = "warning: m2 has been unreachable";
     check(
         json!({ "mode": "isolated" }),
         [json!({ "mode": "isolated" }), gone()],
         &[
-            "m1 serves all clients that reach it",
+            "m1 is serving all clients that can reach it",
             "critical: m1 is serving without a quorum (`isolated`)",
             no_contact,
         ],
     );
     let failed = || json!({ "mode": "silent", "reason": "disk failed" });
-    let refuses = "m1 is not serving because of a disk error or a damaged file";
+    let refuses = "m1 is not serving clients because of a disk error or a damaged file";
     check(
         usual(),
         [failed(), gone()],
@@ -88,9 +92,9 @@ fn each_state_of_a_member_is_named() {
     check(
         usual(),
         [failed(), usual()],
-        &[&format!("{well}, by m2 alone"), &format!("warning: {refuses}")],
+        &[&format!("{well}, but m2 is the only active server"), &format!("warning: {refuses}")],
     );
-    let one_way = "notice: m1 can connect to m2, but not the reverse";
+    let one_way = "notice: m1 can connect to m2, but m2 cannot connect to m1";
     check(usual(), [usual(), json!({ "heard": false })], &[well, one_way]);
     let skewed = "notice: The clocks of m1 and m2 differ by 1m30s";
     check(usual(), [usual(), json!({ "clock_skew_seconds": -90 })], &[well, skewed]);
@@ -127,7 +131,7 @@ fn all_clients_are_served_only_if_nothing_keeps_an_address_from_one() {
     let with_pool = |pool| Evidence { pools: vec![pool], ..healthy() };
     assert_eq!(said(&with_pool(pool(5, 100))), ["All clients are served"]);
     assert_eq!(said(&with_pool(pool(5, 3)))[1], "warning: 10.0.0.0/24 is running out of addresses");
-    assert_eq!(said(&with_pool(pool(0, 0)))[0], "Some clients get no address");
+    assert_eq!(said(&with_pool(pool(0, 0)))[0], "Some clients cannot get an address");
     assert_eq!(said(&with_pool(PoolTrend { size: 1, ..pool(0, 0) })), ["All clients are served"]);
 
     let client = |name: &str| UnservedClient {
@@ -139,7 +143,10 @@ fn all_clients_are_served_only_if_nothing_keeps_an_address_from_one() {
     let findings = [(1, found(vec![client("a"), client("b")])), (2, found(vec![client("a")]))];
     assert_eq!(
         said(&Evidence { findings: findings.into(), ..healthy() }),
-        ["Some clients get no address", "critical: 2 clients get no address (`no_subnet`)"]
+        [
+            "Some clients cannot get an address",
+            "critical: 2 clients cannot get an address (`no_subnet`)"
+        ]
     );
     let overflowed = Findings { has_overflowed: true, ..Findings::default() };
     assert!(!judge(&Evidence { findings: [(2, overflowed)].into(), ..healthy() }).all_served);

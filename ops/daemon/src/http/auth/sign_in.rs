@@ -33,9 +33,12 @@ const SEC_FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
 
 pub(crate) fn routes() -> Vec<Route> {
     let own = vec![
-        Operation::get(SIGN_IN_PATH, "Returns the user of the current console session")
-            .returns::<SignedInUser>()
-            .public_route(show),
+        Operation::get(
+            SIGN_IN_PATH,
+            "Returns the user who is signed in to the current console session",
+        )
+        .returns::<SignedInUser>()
+        .public_route(show),
         Operation::post(
             SIGN_IN_PATH,
             "Signs in to the console with a token, and sets a session cookie that is valid for \

@@ -48,8 +48,8 @@ impl Callers {
         if let Some(label) = &label {
             ops_config::labels::check(label).map_err(bad_request)?;
             if !matches!(role, Permission::Operate | Permission::Network) {
-                let reason =
-                    "only tokens with the `operate` or `network` role can be restricted to a label";
+                let reason = "only tokens with the `operate` or `network` role can be restricted \
+                              to subnets with a given label";
                 return Err(bad_request(reason.to_owned()));
             }
         }
@@ -134,8 +134,8 @@ impl Callers {
             == (&new.name, new.role, &new.label, new.lifetime_seconds.is_some());
         if !is_same || matches!(known.state, TokenState::Expired | TokenState::Removed) {
             return refused(format!(
-                "this secret belongs to the token `{}` ({}, {}), which does not match the \
-                 requested token; remove that token, or generate a new secret",
+                "this secret belongs to the token `{}` ({}, {}), whose settings differ from those \
+                 you requested; remove that token, or generate a new secret",
                 known.name, known.role, known.state
             ));
         }
@@ -222,9 +222,9 @@ impl Callers {
                 if member.role == Role::Witness && token.role > Permission::Read {
                     let name = &token.name;
                     left.push(format!(
-                        "`{name}` on {at}: only tokens with the `read` role can be moved from a \
-                         witness into the cluster; remove the token from the witness, and create a \
-                         new one on a server"
+                        "`{name}` on {at}: a token stored on a witness can be made cluster-wide \
+                         only if it has the `read` role; remove the token from the witness, and \
+                         create a new one on a server"
                     ));
                 } else if found.get(&hash).is_none_or(|copy| token.role > copy.role.into()) {
                     found.insert(hash, token.adopted_from(member.id));
@@ -325,7 +325,9 @@ fn why_not_now(error: &ApiError) -> Option<String> {
         ApiError::Propose(_) | ApiError::Replication(ReplicationError::NoQuorum { .. }) => {
             "this member has no quorum".into()
         }
-        ApiError::NotInForce { waits_for, .. } => format!("the upgrade is waiting for {waits_for}"),
+        ApiError::NotInForce { waits_for, .. } => {
+            format!("the cluster's data format upgrade is still waiting for {waits_for}")
+        }
         _ => return None,
     };
     Some(format!(

@@ -62,7 +62,7 @@ pub(super) fn routes() -> Vec<Route> {
         .returns::<NameSync>()
         .refuses(CHANGE)
         .route(Operate, sync::<false>),
-        Operation::get(DNS6_PATH, "Lists the DNS names of IPv6 addresses")
+        Operation::get(DNS6_PATH, "Lists the DNS names of DHCPv6 clients")
             .query::<NameQuery>()
             .returns::<NamePage6>()
             .route(Read, list6),

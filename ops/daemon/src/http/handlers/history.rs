@@ -47,10 +47,10 @@ struct HistoryQuery {
     /// The client identifier in hexadecimal.
     #[serde(alias = "client-id")]
     client_id: Option<String>,
-    /// The circuit-id, as text or as hexadecimal with a `0x` prefix.
+    /// The Circuit ID (option 82), as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "circuit-id")]
     circuit_id: Option<String>,
-    /// The remote-id, as text or as hexadecimal with a `0x` prefix.
+    /// The Remote ID (option 82), as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "remote-id")]
     remote_id: Option<String>,
     /// The host name that the client sent.
@@ -234,7 +234,9 @@ pub(super) fn only_key<T>(
     let mut given = keys.into_iter().flatten();
     match (given.next(), given.next()) {
         (Some(key), None) => Ok(key),
-        _ => Err(ApiError::BadRequest { reason: format!("specify exactly one of {names}") }),
+        _ => Err(ApiError::BadRequest {
+            reason: format!("specify exactly one of these parameters: {names}"),
+        }),
     }
 }
 

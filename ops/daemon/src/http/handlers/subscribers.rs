@@ -66,7 +66,7 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         Operation::get(
             SUBSCRIBERS_PATH,
-            "Shows the IPv4 and IPv6 details of a device or a subscriber line",
+            "Shows combined IPv4 and IPv6 information for a device or a subscriber line",
         )
         .query::<SubscriberQuery>()
         .returns::<Subscriber>()

@@ -24,7 +24,7 @@ use utoipa::IntoParams;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct AdoptQuery {
-    /// List the tokens that would be moved into the cluster, without moving them.
+    /// List the tokens that would become cluster-wide, without changing anything.
     dry_run: bool,
 }
 

@@ -39,17 +39,24 @@ struct WaitQuery {
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::get(WAITS_PATH, "Lists the IPv4 addresses that are in hold-down")
-            .query::<WaitQuery>()
-            .returns::<WaitPage>()
-            .route(Read, list::<false>),
-        Operation::get(WAITS6_PATH, "Lists the IPv6 addresses and prefixes that are in hold-down")
-            .query::<WaitQuery>()
-            .returns::<WaitPage>()
-            .route(Read, list::<true>),
+        Operation::get(
+            WAITS_PATH,
+            "Lists the IPv4 addresses that are temporarily withheld from clients",
+        )
+        .query::<WaitQuery>()
+        .returns::<WaitPage>()
+        .route(Read, list::<false>),
+        Operation::get(
+            WAITS6_PATH,
+            "Lists the IPv6 addresses and prefixes that are temporarily withheld from clients",
+        )
+        .query::<WaitQuery>()
+        .returns::<WaitPage>()
+        .route(Read, list::<true>),
         Operation::post(
             RESUME_PATH,
-            "Ends the address hold-downs caused by a server failure or a restore",
+            "Resumes assigning the addresses that were withheld after a server failure or a \
+             restore from backup",
         )
         .body::<Resume>()
         .returns::<WaitPage>()
@@ -125,8 +132,8 @@ async fn resume(
     let status = api.backend.status();
     if !status.mode.commits() {
         let reason = format!(
-            "the member is in mode {} and has no quorum; start another member, or run `leasehold \
-             cluster partner-down` first",
+            "the member has no quorum (mode: {}); start another member, or run `leasehold cluster \
+             partner-down` first",
             status.mode
         );
         return Err(ApiError::NotNow { reason });
@@ -135,7 +142,7 @@ async fn resume(
     let mut others = status.members.iter().filter(|member| member.id != status.me);
     if let Some(member) = others.find(|member| member.in_contact && lost.contains(&member.id.0)) {
         let reason = format!(
-            "{} is still reachable; power it off, or let it return to the cluster",
+            "{} is still reachable; either power it off or wait for it to return to service",
             member.name
         );
         return Err(ApiError::NotNow { reason });

@@ -101,7 +101,7 @@ fn a_host_can_be_again_what_it_was() {
     assert_eq!(rollback(gold), (200, r#"{"changed":1}"#.to_owned()));
     assert_eq!(rollback(gold), (200, r#"{"changed":0}"#.to_owned()));
     assert!(called.get("/v1/hosts/modem").1.contains("gold.cm"));
-    assert_eq!(list("").items[0].message, format!("as in revision {gold}"));
+    assert_eq!(list("").items[0].message, format!("rollback to revision {gold}"));
 }
 
 #[test]
@@ -115,7 +115,7 @@ fn a_client_has_a_host_or_a_reservation() {
     let line = DEFINED.lines().count() + 1;
     let check = |host: &str, reason: &str| {
         let (status, answer) = called.call("POST", "/v1/hosts", JSON, host);
-        let expected = format!("{reason}; remove that reservation first: network.toml:{line}");
+        let expected = format!("{reason}; first remove the reservation at network.toml:{line}");
         assert_eq!((status, detail(&answer)), (409, format!("refused: host a: {expected}")));
     };
     let mac = "network.toml reserves 10.0.0.5 for this host's mac 00:16:3e:00:00:01";

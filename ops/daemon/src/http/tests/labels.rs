@@ -265,7 +265,12 @@ fn no_change_is_made_in_spite_of_a_dry_run() {
         called.refused(&format!("{method} {path}?dryRun=true"), json!([]), 400, "dry");
         if !route.operation.has_query {
             let call = format!("{method} {path}?a=b&dry_run=true");
-            called.refused(&call, Value::Null, 400, "this call does not support `dry_run`;");
+            called.refused(
+                &call,
+                Value::Null,
+                400,
+                "this call does not support the `dry_run` parameter;",
+            );
         }
     }
     called.done("PUT /v1/hosts/h1?a=b&dry_run=false", host(1, "10.0.0.1"));

@@ -250,7 +250,12 @@ fn each_key_leads_to_both_families_of_one_subscriber() {
         let lists = lists.map(|(list, key)| column(&found[list], key));
         assert_eq!(lists, ["anna", "10.0.0.11", "100:1100::/56 1::11", "1::11"], "{query}");
     }
-    called.refused("GET /v1/subscribers", Value::Null, 400, "specify exactly one of ip, mac, duid");
+    called.refused(
+        "GET /v1/subscribers",
+        Value::Null,
+        400,
+        "specify exactly one of these parameters: ip, mac, duid",
+    );
 }
 
 #[test]

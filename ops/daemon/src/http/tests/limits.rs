@@ -88,7 +88,10 @@ fn a_stream_beyond_the_limit_of_connections_is_told_so() {
     let _streams: Vec<TcpStream> = (0..PLACES_PER_ADDRESS).map(open).collect();
     for _ in 0..PLACES_PER_ADDRESS {
         let text = answer(called.begin("GET /v1/events", ""));
-        assert!(text.starts_with("HTTP/1.1 429 ") && text.contains("limit is 32 per"), "{text}");
+        assert!(
+            text.starts_with("HTTP/1.1 429 ") && text.contains("limited to 32 connections per"),
+            "{text}"
+        );
     }
 }
 

@@ -163,7 +163,8 @@ pub(super) fn routes() -> Vec<Route> {
 
 /// Returns the provider, for a call of the console itself.
 fn admit(api: &Api, headers: &HeaderMap) -> Result<Arc<SingleSignOn>, ApiError> {
-    let what = "single sign-on at this member; see `admin.oidc` in member.toml".to_owned();
+    let what =
+        "single sign-on configured on this member; see `admin.oidc` in member.toml".to_owned();
     let found = api.callers.single_sign_on.clone().ok_or(ApiError::NotFound { what })?;
     if sign_in::is_from_console(headers) { Ok(found) } else { Err(ApiError::ForeignPage) }
 }

@@ -65,7 +65,8 @@ async fn add_names(
     let CaNames { domains, networks } = CaNames::of(checked.map_err(bad)?);
     if let Some(network) = networks.first() {
         return Err(bad(format!(
-            "{network} is not a DNS name; IP addresses cannot be added to an existing CA"
+            "{network} is not a DNS name; IP addresses cannot be added to the name constraints of \
+             an existing CA"
         )));
     }
     let mut all = api.backend.authority_names();

@@ -41,8 +41,8 @@ struct InitQuery {
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(default)]
 struct TokenQuery {
-    /// The name of a removed member. That member is allowed to join once more through
-    /// `[bootstrap]`, without presenting the join token.
+    /// The name of a removed member to readmit. That member can then join automatically, using its
+    /// `[bootstrap]` settings instead of the join token. The invitation can be used only once.
     invite: Option<String>,
 }
 
@@ -69,7 +69,7 @@ pub(super) fn routes() -> Vec<Route> {
             .returns::<JoinToken>()
             .refuses(MEMBERSHIP)
             .route(Admin, token),
-        Operation::post(JOIN_PATH, "Joins this member to an existing cluster")
+        Operation::post(JOIN_PATH, "Adds this member to an existing cluster")
             .body::<Join>()
             .returns::<Joined>()
             .refuses(MEMBERSHIP)
@@ -94,11 +94,15 @@ pub(super) fn routes() -> Vec<Route> {
             .returns::<Cluster>()
             .refuses(MEMBERSHIP)
             .route(Admin, remove),
-        Operation::post(LEGACY_OUTPUT_PATH, "Enables or disables the legacy output format")
-            .body::<LegacyOutput>()
-            .returns::<Cluster>()
-            .refuses(CHANGE)
-            .route(Admin, legacy_output),
+        Operation::post(
+            LEGACY_OUTPUT_PATH,
+            "Enables or disables backward-compatible API and CLI output for scripts written \
+             before release 0.1.0",
+        )
+        .body::<LegacyOutput>()
+        .returns::<Cluster>()
+        .refuses(CHANGE)
+        .route(Admin, legacy_output),
     ];
     [
         own,

@@ -58,8 +58,8 @@ pub(super) async fn check_drain(api: &Api, member: MemberId) -> Result<(), ApiEr
         None => Ok(()),
         Some(obstacle) => Err(ApiError::NotNow {
             reason: format!(
-                "clients would lose service without {}. {}. {} To drain the server anyway, add \
-                 --force",
+                "clients would lose service if {} were drained. {}. {} To drain the server \
+                 anyway, add --force",
                 check.name, obstacle.title, obstacle.advice
             ),
         }),

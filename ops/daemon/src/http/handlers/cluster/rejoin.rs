@@ -19,7 +19,8 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         Operation::post(
             REJOIN_PATH,
-            "Performs the next step in rejoining this member to a cluster under a new member ID",
+            "Starts or continues the process of adding this member back to a cluster with a new \
+             member ID",
         )
         .body::<Rejoin>()
         .returns::<RejoinStep>()

@@ -18,8 +18,8 @@ impl Brake {
     pub(crate) fn warning(self, count: u64) -> Option<String> {
         let max = self.0.filter(|max| count > *max)?;
         Some(format!(
-            "the change would be refused: {count} leases would be revoked or not renewed, but \
-             max_leases_ended is {max}"
+            "the change would be refused: {count} leases would be revoked or not renewed, but the \
+             limit (`max_leases_ended`) is {max}"
         ))
     }
 }

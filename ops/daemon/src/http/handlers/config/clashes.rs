@@ -76,7 +76,7 @@ fn check_ipv6(
 /// Returns the file and the line of the reservation for this address in a stored text.
 pub(crate) fn place_of_reservation(source: &Octets, address: VpnAddress) -> String {
     let text = ops_config::stored_text(source).unwrap_or_default();
-    let ipv4 = BTreeMap::from([(address, "is looked for".to_owned())]);
+    let ipv4 = BTreeMap::from([(address, "conflicts with a host reservation".to_owned())]);
     let reasons = RefusedReservations { ipv4, ..RefusedReservations::default() };
     match ops_config::reservation_problems(&text, &reasons).first() {
         Some(found) => format!("{}:{}", found.file.as_deref().unwrap_or(FILE), found.line),

@@ -58,10 +58,10 @@ impl SideEffects {
             self.relay_sources::<4, _>(api, ServerQuestion::RelaySources).await.into_iter();
         let source = newly_in_pool(api, new, sources).into_iter().next()?;
         Some(format!(
-            "a relay agent sends from {source}, which would become a pool address; messages from \
-             pool addresses are treated as client messages, so the clients behind this relay agent \
-             would get no reply; exclude the address from the pool, or set \
-             clients.permitted_relays"
+            "a relay agent sends from {source}, which this change would put inside a pool. \
+             Relayed messages from pool addresses are not trusted, so the clients behind this \
+             relay agent would get no reply. Exclude the address from the pool, or list your \
+             relay agents in `clients.permitted_relays`"
         ))
     }
 
@@ -73,9 +73,10 @@ impl SideEffects {
         let sources = self.relay_sources::<16, _>(api, ServerQuestion::RelaySources6).await;
         let source = sources.into_iter().find(|source| is_newly_in_pool6(api, new, *source))?;
         Some(format!(
-            "a relay agent sends from {source}, which would become a pool address; if that address \
-             were leased, the clients behind this relay agent would get no reply; exclude the \
-             address from the pool, or set clients6.permitted_relays"
+            "a relay agent sends from {source}, which this change would put inside a pool. If \
+             that address were leased, the clients behind this relay agent would get no reply. \
+             Exclude the address from the pool, or list your relay agents in \
+             `clients6.permitted_relays`"
         ))
     }
 

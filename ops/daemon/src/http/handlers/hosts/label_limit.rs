@@ -79,7 +79,7 @@ pub(super) fn confine(
         };
         if let Some(class) = settings.classes.iter().find(is_joined) {
             return refuse(format!(
-                "the `addresses` limit of class {} is shared by all subnets",
+                "class {} has an address limit that is shared by all subnets",
                 class.name
             ));
         }
@@ -87,12 +87,14 @@ pub(super) fn confine(
         let Some(name) = host.host_name.as_ref().filter(|_| is_new) else { continue };
         if name.contains('.') {
             return refuse(format!(
-                "the host name {name} contains dots, so it could be in any DNS zone"
+                "the host name {name} contains dots, so it could refer to a name in another \
+                 subnet's DNS zone"
             ));
         }
         if RESERVED_LABELS.iter().any(|it| it.eq_ignore_ascii_case(name.as_bytes())) {
             return refuse(format!(
-                "the host name {name} has a special meaning to clients in all subnets"
+                "the host name {name} has a special meaning in DNS and could affect clients in \
+                 all subnets"
             ));
         }
         let hash = label_hash(name.as_bytes());

@@ -231,7 +231,8 @@ pub(crate) async fn change(
             match ops_config::changed_host(entry, globals, |name| view.hosts().get(name).cloned()) {
                 Err(_) if wrong.len() == PROBLEMS_LEN_MAX => {
                     wrong.push(format!(
-                        "more hosts are invalid; only the first {PROBLEMS_LEN_MAX} are listed"
+                        "there are further invalid hosts; only the first {PROBLEMS_LEN_MAX} are \
+                         listed"
                     ));
                     break;
                 }

@@ -80,7 +80,7 @@ fn error(api: &Api, host: &str, refusal: Refusal, obstacle: Obstacle) -> ApiErro
         Obstacle::Reservation(address, reason) => {
             let source = api.backend.read(|view| view.globals().settings.source.clone());
             let place = place_of_reservation(&source, address);
-            format!("{reason}; remove that reservation first: {place}")
+            format!("{reason}; first remove the reservation at {place}")
         }
     };
     ApiError::HostRefused { host: host.to_owned(), refusal, reason }

@@ -31,7 +31,7 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         Operation::put(
             LABELLED_HOSTS_PATH,
-            "Replaces all host reservations that have the given label with those in the request",
+            "Replaces the set of host reservations that have the given label",
         )
         .query::<ChangeQuery>()
         .body_list::<HostEntry>()
@@ -128,9 +128,9 @@ fn plan(
     outcome.leases_ended = leases_ended(api, &differing, &old);
     let parts = sync_order::parts(&differing, &old, CHANGES_LEN_MAX).ok_or_else(|| {
         let reason = format!(
-            "more than {CHANGES_LEN_MAX} hosts exchange identifiers or addresses with one another, \
-             which is too many for one change; synchronize once with one of these hosts omitted, \
-             and then again with the full list"
+            "more than {CHANGES_LEN_MAX} hosts would swap identifiers or addresses with one \
+             another, which is too many for one atomic change; first synchronize without one of \
+             these hosts, and then synchronize the full list"
         );
         ApiError::NotNow { reason }
     })?;

@@ -118,8 +118,8 @@ fn lease(
     // Both dhcpd and Kea forget the client that declined an address.
     if mac.is_none() && client_id.is_none() && !is_declined {
         return Err(
-            "an active lease needs `mac` or `client_id`; use the state `declined` to withhold the \
-             address from all clients"
+            "an active lease needs `mac` or `client_id`; to block an address that has no client, \
+             use the state `declined`"
                 .to_owned(),
         );
     }

@@ -21,8 +21,8 @@ use replication_ledger::{
 
 /// The lifetime of a lease without an end. No IPv6 promise is infinite.
 const LONGEST_SECONDS: u32 = u32::MAX - 1 - REPLY_SECONDS;
-const NO_POOL: &str = "the lease is not in any pool in network.toml that has a matching prefix \
-                       length";
+const NO_POOL: &str = "the lease is not in any pool in network.toml, or its prefix length does \
+                       not match the pool's";
 
 pub(super) fn routes() -> Vec<Route> {
     vec![

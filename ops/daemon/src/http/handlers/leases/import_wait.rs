@@ -21,8 +21,8 @@ fn left(globals: &Globals, end: Timestamp) -> String {
 /// Returns the text for the wait of one family after a lossy recovery, while it lasts.
 pub(super) fn explain_unseen(globals: &Globals, is_ipv6: bool) -> Option<String> {
     Some(format!(
-        "after the partner-down or restore, clients may have leases unknown to this cluster; \
-         repeat the import in {}, when those leases have expired",
+        "clients may have leases unknown to this cluster, because partner-down was declared or a \
+         backup was restored; repeat the import in {}, when those leases have expired",
         left(globals, unseen_until(globals, is_ipv6)?)
     ))
 }
@@ -38,8 +38,8 @@ pub(super) fn explain(globals: &Globals, reports: &[ServerReport], index: u64) -
     let ends = removed.iter().filter_map(|(id, it)| Some((authority_end(globals, it)?, *id, *it)));
     if let Some((end, id, server)) = ends.max_by_key(|(end, ..)| *end) {
         return format!(
-            "the removed server {} could still assign the same addresses to other clients; repeat \
-             the import in {}",
+            "the removed server {} could still assign the imported addresses to other clients; \
+             repeat the import in {}",
             name(id, server),
             left(globals, end)
         );
@@ -52,11 +52,11 @@ pub(super) fn explain(globals: &Globals, reports: &[ServerReport], index: u64) -
     let absent = named(&|id, _| report(id).is_none_or(|report| report.mode.is_none()));
     if !absent.is_empty() {
         return format!(
-            "an import needs all servers, but cannot reach {absent}, which could assign the same \
-             addresses to other clients. Start or reconnect that server, then repeat the import. \
-             If the server is permanently lost, run `leasehold cluster replace` (in a pair, \
-             `leasehold cluster partner-down`), wait for the MCLT to pass, and then repeat the \
-             import"
+            "cannot reach {absent}. All servers must be reachable during an import, because an \
+             unreachable server could assign the imported addresses to other clients. Start or \
+             reconnect that server, then repeat the import. If the server is permanently lost, \
+             run `leasehold cluster replace` (or, in a two-member cluster, `leasehold cluster \
+             partner-down`), wait for the MCLT to pass, and then repeat the import"
         );
     }
     let behind = named(&|id, server| {

@@ -33,8 +33,8 @@ pub(super) fn routes() -> Vec<Route> {
         .checking_label(),
         Operation::post(
             VACATE_PATH,
-            "Immediately frees the address of a device that has left the network, skipping the \
-             hold-down",
+            "Frees the address of a device that has left the network, so that it can be \
+             reassigned immediately",
         )
         .query::<VpnQuery>()
         .body::<Vacate>()

@@ -103,7 +103,7 @@ pub(super) fn routes() -> Vec<Route> {
         .checking_label(),
         ending(Operation::post(
             VACATE6_PATH,
-            "Immediately frees an IPv6 address or prefix, skipping the hold-down",
+            "Frees an IPv6 address or prefix, so that it can be reassigned immediately",
         ))
         .body::<Vacate6>()
         .route(Operate, vacate)

@@ -60,13 +60,10 @@ pub(super) fn routes(family: Family) -> Vec<Route> {
         changing(Operation::delete(one, "Removes a subnet"))
             .query::<VersionQuery>()
             .route(Network, remove),
-        changing(Operation::put(
-            labelled,
-            "Replaces all subnets that have the given label with those in the request",
-        ))
-        .body_list::<SubnetEntry>()
-        .route(Network, synchronise)
-        .with_body_len_max(CONFIG_LEN_MAX),
+        changing(Operation::put(labelled, "Replaces the set of subnets that have the given label"))
+            .body_list::<SubnetEntry>()
+            .route(Network, synchronise)
+            .with_body_len_max(CONFIG_LEN_MAX),
     ];
     [show].into_iter().chain(changes.map(Route::checking_label)).collect()
 }

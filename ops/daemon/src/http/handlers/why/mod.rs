@@ -50,13 +50,13 @@ struct WhyQuery {
     /// The client identifier in hexadecimal.
     #[serde(alias = "client-id")]
     client_id: Option<String>,
-    /// The circuit-id, as text or as hexadecimal with a `0x` prefix.
+    /// The Circuit ID (option 82), as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "circuit-id")]
     circuit_id: Option<String>,
-    /// The remote-id, as text or as hexadecimal with a `0x` prefix.
+    /// The Remote ID (option 82), as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "remote-id")]
     remote_id: Option<String>,
-    /// The subscriber-id, as text or as hexadecimal with a `0x` prefix.
+    /// The Subscriber ID (option 82), as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "subscriber-id")]
     subscriber_id: Option<String>,
     /// An address that the client holds or has requested.
@@ -233,8 +233,8 @@ fn search_by<F: Family>(
     match (found.pop(), found.is_empty()) {
         (Some(search), true) => Ok(search),
         _ => Err(format!(
-            "identify the client by one of mac, {identifier}, circuit_id, remote_id, \
-             subscriber_id or ip, or request all unserved clients"
+            "specify exactly one of these parameters: mac, {identifier}, circuit_id, remote_id, \
+             subscriber_id, ip, unserved"
         )),
     }
 }
