@@ -31,7 +31,7 @@ pub fn duration(text: &str) -> Result<u32, String> {
     // 0xffffffff is infinite in messages, so it is no number of seconds.
     match u32::try_from(total) {
         Ok(seconds) if seconds < u32::MAX => Ok(seconds),
-        _ => Err(format!("`{text}` is too long; the maximum is 7101w")),
+        _ => Err(format!("`{text}` is too long; the maximum is 7101w (about 136 years)")),
     }
 }
 

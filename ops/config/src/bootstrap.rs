@@ -48,7 +48,7 @@ pub(crate) fn read(
     base: &Path,
     own: Option<(&str, Role)>,
 ) -> Option<BootstrapConfig> {
-    let example = "list all members, such as members = [{ name = \"dhcp-a\", address = \
+    let example = "list all members, for example: members = [{ name = \"dhcp-a\", address = \
         \"192.0.2.1:6747\" }, …]";
     let members = section.need("members", example).and_then(|item| read_members(&item, own));
     let secret_file = section
@@ -70,8 +70,8 @@ fn read_members(list: &ConfigValue<'_>, own: Option<(&str, Role)>) -> Option<Vec
     }
     if members.len() < 2 || members.iter().all(|member| member.role == Role::Witness) {
         list.fail(
-            "the cluster needs at least two members, at least one of which is a server; to set \
-             up a single server, run `leasehold cluster init`",
+            "the cluster needs at least two members, including at least one server; to set up a \
+             single server, run `leasehold cluster init`",
         );
     }
     let (name, role) = own?;

@@ -44,8 +44,9 @@ pub fn changed_host(
     keys.extend(kept_keys.filter(|key| matches!(key, ReservationKey::Duid(_))).cloned());
     if keys.is_empty() || keys.len() > KEYS_LEN_MAX {
         return Err(format!(
-            "the host has {} identifiers; specify 1 to {KEYS_LEN_MAX}, using mac, client-id, \
-             circuit-id, remote-id, subscriber-id, relay-id or ipv6.duid",
+            "the host has {} identifiers, but must have 1 to {KEYS_LEN_MAX}; the identifier \
+             types are mac, client-id, circuit-id, remote-id, subscriber-id, relay-id and \
+             ipv6.duid",
             keys.len()
         ));
     }
@@ -59,7 +60,10 @@ pub fn changed_host(
     let vpn =
         vpns::number_of_vpn(globals, vpn).map_err(|error| format!("vpn: there is no {error}"))?;
     if let Some(text) = entry.subnet.as_deref().filter(|text| value::prefix6(text).is_ok()) {
-        return Err(format!("subnet: `{text}` is not an IPv4 subnet; use ipv6.subnet"));
+        return Err(format!(
+            "subnet: `{text}` is not an IPv4 subnet; put an IPv6 subnet in \
+            `ipv6.subnet`"
+        ));
     }
     let subnet = entry.subnet.as_deref().map(value::prefix).transpose();
     let subnet = subnet.map_err(|reason| format!("subnet: {reason}"))?;
@@ -67,8 +71,8 @@ pub fn changed_host(
         || kept.as_ref().is_some_and(|kept| kept.subnet6().is_some());
     if subnet.is_none() && has_subnet6 && !(entry.address.is_empty() && entry.client_id.is_empty())
     {
-        return Err("subnet: an IPv4 subnet is required, because a reservation that sets only \
-             ipv6.subnet does not apply to DHCPv4"
+        return Err("subnet: an IPv4 subnet is required as well as `ipv6.subnet`; otherwise, the \
+            reservation would not apply to DHCPv4"
             .into());
     }
     if subnet.is_none()
@@ -84,12 +88,15 @@ pub fn changed_host(
     if let Some(subnet) = subnet
         && !globals.settings.subnets.iter().any(|s| s.prefix == subnet && s.vpn.number() == vpn)
     {
-        return Err(format!("subnet: {subnet} is not in network.toml"));
+        return Err(format!("subnet: {subnet} is not defined in network.toml"));
     }
     let mut places = Vec::new();
     let addresses = entry.address.iter().map(|text| {
         if value::address6(text).is_ok() {
-            return Err(format!("address: `{text}` is not an IPv4 address; use ipv6.address"));
+            return Err(format!(
+                "address: `{text}` is not an IPv4 address; put IPv6 addresses in \
+                `ipv6.address`"
+            ));
         }
         let address = value::address(text).map_err(|reason| format!("address: {reason}"))?;
         let place = globals.settings.subnet_of(VpnAddress { vpn, ip: address });

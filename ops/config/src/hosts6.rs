@@ -22,8 +22,9 @@ pub(crate) fn read(
         && !settings.ipv6.subnets.iter().any(counts)
     {
         return Err(format!(
-            "ipv6: the reservation is limited to subnet {subnet}, whose link has no IPv6 subnet; \
-             put the IPv4 and IPv6 subnets in the same shared network, or set ipv6.subnet"
+            "ipv6: the reservation is limited to subnet {subnet}, but there is no IPv6 subnet on \
+             the same link; put the IPv4 and IPv6 subnets in the same shared network, or set \
+             `ipv6.subnet`"
         ));
     }
     let options =
@@ -53,7 +54,7 @@ pub(crate) fn read(
     }
     leases.sort_unstable();
     if let Some([one, other]) = leases.windows(2).find(|pair| pair[0].overlaps(&pair[1])) {
-        return Err(format!("ipv6.prefix: {one} overlaps {other}; remove one"));
+        return Err(format!("ipv6.prefix: {one} overlaps {other}; remove one of them"));
     }
     match leases.iter().find_map(|lease| reservations::obstacle(&settings.ipv6, host.vpn, *lease)) {
         Some(reason) => Err(format!("ipv6: {reason}")),
@@ -65,7 +66,7 @@ fn named_subnet(text: &str, host: &Host, settings: &Settings) -> Result<Prefix6,
     let prefix = value::prefix6(text)?;
     match settings.ipv6.subnet_of(host.vpn, prefix.address) {
         Some(subnet) if subnet.prefix == prefix => Ok(prefix),
-        _ => Err(format!("{prefix} is not in network.toml")),
+        _ => Err(format!("{prefix} is not defined in network.toml")),
     }
 }
 

@@ -27,7 +27,7 @@ pub(crate) fn check_all(labels: &[String]) -> Result<(), String> {
     labels.iter().enumerate().try_for_each(|(position, label)| {
         check(label)?;
         match labels[..position].contains(label) {
-            true => Err(format!("`{label}` is listed twice; remove one")),
+            true => Err(format!("`{label}` is listed twice; remove the duplicate")),
             false => Ok(()),
         }
     })

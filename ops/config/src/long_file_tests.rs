@@ -44,7 +44,7 @@ fn long_keys_and_values_lose_their_middle_and_keep_the_advice() {
     let long = "é".repeat(200_000);
     for (text, advice) in [
         (format!("\"{long}\" = 1"), "valid keys: "),
-        (format!("[options]\n\"{long}\" = 1"), "if you know its code"),
+        (format!("[options]\n\"{long}\" = 1"), "{ code = N, value ="),
         (format!("[lease]\ndefault = \"{long}\""), "is not a duration"),
     ] {
         let shown = problems(&text)[0].to_string();

@@ -367,7 +367,7 @@ pub(crate) fn role(text: &str) -> Result<Role, String> {
     match text {
         "server" => Ok(Role::Server),
         "witness" => Ok(Role::Witness),
-        _ => Err(format!("`{text}` is not a role; use \"server\" or \"witness\"")),
+        _ => Err(format!("`{text}` is not a valid role; use \"server\" or \"witness\"")),
     }
 }
 
@@ -381,8 +381,8 @@ fn read_dhcp(mut section: Section<'_>) -> Option<DhcpConfig> {
         let names = item.parse_each(interface_name);
         if let Some(name) = names.iter().find(|name| !interfaces.contains(name)) {
             item.fail(format!(
-                "{name} is not in `interfaces`, so directly attached clients are not served on \
-                 that interface"
+                "{name} is not in `interfaces`; add it to `interfaces`, or remove it from this \
+                 list"
             ));
         }
         names
@@ -453,7 +453,7 @@ fn sockets<S: Copy + Into<SocketAddr>>(
             ));
         }
         if let Some(other) = all[..at].iter().find(|it| overlap(**it, *socket)) {
-            item.fail(format!("cannot listen on both {other} and {socket}; remove one"));
+            item.fail(format!("cannot listen on both {other} and {socket}; remove one of them"));
         }
     }
     read
@@ -497,9 +497,10 @@ fn dhcp6_socket(text: &str) -> Result<SocketAddrV6, String> {
     })?;
     match socket.port() {
         546 => Err(format!("`{text}` uses the client port; servers listen on port 547")),
-        _ if socket.ip().is_unicast_link_local() && socket.scope_id() == 0 => {
-            Err(format!("`{text}` is link-local; list its interface in `interfaces`"))
-        }
+        _ if socket.ip().is_unicast_link_local() && socket.scope_id() == 0 => Err(format!(
+            "`{text}` is link-local; remove this address, and add the interface name \
+                to `interfaces` instead"
+        )),
         _ => Ok(socket),
     }
 }
@@ -587,8 +588,9 @@ fn read_admin(
         && has_own_authority
     {
         let problem = format!(
-            "missing; specify a certificate and key: {listen} is not a loopback address, so it \
-             requires TLS, and the built-in CA is unavailable when `peer.tls` is set"
+            "missing; specify a certificate and key (TLS is required because {listen} is not a \
+             loopback address, and the built-in CA cannot issue the certificate when `peer.tls` \
+             is set)"
         );
         section.fail("tls", problem);
     }
@@ -624,14 +626,14 @@ fn read_log(mut section: Section<'_>) -> LogConfig {
         item.parse(|text| match text {
             "text" => Ok(LogFormat::Text),
             "json" => Ok(LogFormat::Json),
-            _ => Err(format!("`{text}` is not a log format; use \"text\" or \"json\"")),
+            _ => Err(format!("`{text}` is not a valid log format; use \"text\" or \"json\"")),
         })
     });
     let level = section.take("level").and_then(|item| {
         item.parse(|text| {
             let filter: Result<tracing_subscriber::EnvFilter, _> = text.parse();
             filter.map(|_| text.to_owned()).map_err(|_| {
-                format!("`{text}` is not a log level; use error, warn, info, debug or trace")
+                format!("`{text}` is not a valid log level; use error, warn, info, debug or trace")
             })
         })
     });

@@ -124,7 +124,7 @@ fn role_of(text: &str) -> Result<TokenRole, String> {
         "operate" => Ok(TokenRole::Operate),
         "network" => Ok(TokenRole::Network),
         "admin" => Ok(TokenRole::Admin),
-        _ => Err(format!("`{text}` is not a role; use read, operate, network or admin")),
+        _ => Err(format!("`{text}` is not a valid role; use read, operate, network or admin")),
     }
 }
 
@@ -179,7 +179,7 @@ mod tests {
             before",
         );
         check("1h", "30d", "between 1s and 7d");
-        check("operate", "root", "`root` is not a role");
+        check("operate", "root", "`root` is not a valid role");
         check(
             "oidc.group]]",
             "oidc.groups]]",

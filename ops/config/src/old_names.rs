@@ -30,8 +30,8 @@ pub(crate) fn partner_down_table(order: ConfigValue<'_>) -> Option<Section<'_>> 
     }
     let after = order.text()?;
     order.fail(format!(
-        "must specify which member may declare partner-down; for example, {{ member = 1, after = \
-         {after:?} }}"
+        "must specify which member may declare its partner down; use a value such as {{ member = \
+         1, after = {after:?} }}"
     ));
     None
 }
@@ -78,7 +78,7 @@ mod tests {
     #[test]
     fn the_advice_for_the_old_auto_partner_down_is_valid() {
         let refusal = problems("[cluster]\nauto_partner_down = \"7m\"\n");
-        let (_, advice) = refusal.split_once("for example, ").expect("there is advice");
+        let (_, advice) = refusal.split_once("such as ").expect("there is advice");
         let settings = network("network.toml", &format!("[cluster]\nauto_partner_down = {advice}"));
         let order = settings.expect("it is valid").auto_partner_down;
         assert_eq!(order.map(|order| order.seconds), Some(420));

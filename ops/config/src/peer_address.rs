@@ -22,7 +22,10 @@ impl PeerAddress {
         let parsed = match named {
             Some(named) => named,
             None => PeerAddress::Ip(value::socket(text).map_err(|problem| {
-                format!("{problem}, or a host name and port such as \"dhcp-a.example.net:6747\"")
+                format!(
+                    "{problem}; you can also use a host name and port, such as \
+                    \"dhcp-a.example.net:6747\""
+                )
             })?),
         };
         let is_usable = match &parsed {

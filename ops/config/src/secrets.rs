@@ -95,8 +95,8 @@ pub fn replace_secrets(
 pub(super) fn refuse_hidden(text: &str) -> Result<(), String> {
     match text == HIDDEN {
         true => Err(
-            "this placeholder refers to a secret in the active configuration, but no secret with \
-             this name exists there; enter the actual secret"
+            "this value is a placeholder for a redacted secret, but the active configuration has \
+             no matching secret; enter the actual secret"
                 .to_owned(),
         ),
         false => Ok(()),

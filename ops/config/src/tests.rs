@@ -104,7 +104,7 @@ fn option_82_is_trusted_only_on_links_with_direct_clients() {
     let config = member("m.toml", &trusting("eth1")).expect("it is one of `interfaces`");
     assert_eq!(config.dhcp.expect("a server").trust_option_82, ["eth1"]);
     let error = lines(member("m.toml", &trusting("eth2")).expect_err("it is not"));
-    let reason = "eth2 is not in `interfaces`, so directly attached clients are not served on that interface";
+    let reason = "eth2 is not in `interfaces`; add it to `interfaces`, or remove it from this list";
     assert_eq!(error, [format!("m.toml:11: dhcp.trust_option_82: {reason}")]);
 }
 
@@ -139,8 +139,10 @@ fn a_bad_network_is_refused_with_line_key_and_reason() {
     check(
         "[cluster]\nauto_partner_down = { after = \"59s\" }",
         &[
-            "n.toml:2: cluster.auto_partner_down.member: missing; specify the ID of the member that may declare partner-down automatically",
-            "n.toml:2: cluster.auto_partner_down.after: this delay is too short to distinguish a partner restart from a failure; use at least \"1m\"",
+            "n.toml:2: cluster.auto_partner_down.member: missing; specify the ID of the member \
+             that may automatically declare its partner down",
+            "n.toml:2: cluster.auto_partner_down.after: this delay is too short, so a restart of \
+             the partner could be mistaken for a failure; use at least \"1m\"",
         ],
     );
     check("[cluster]\nmclt = 3600", &["n.toml:2: cluster.mclt: must be a quoted string"]);
@@ -168,9 +170,8 @@ fn a_bad_network_is_refused_with_line_key_and_reason() {
     );
     check(
         "[lease]\nrenew = 0.9",
-        &[
-            "n.toml:2: lease.renew: renew must be less than rebind; typical values are 0.5 and 0.875",
-        ],
+        &["n.toml:2: lease.renew: renew must be less than rebind; typical values are renew = \
+             0.5 and rebind = 0.875"],
     );
     check(
         "[lease]\nrenew = \"2h\"\nrebind = \"90m\"",
@@ -180,9 +181,8 @@ fn a_bad_network_is_refused_with_line_key_and_reason() {
     );
     check(
         "[lease]\nrebind = \"90m\"",
-        &[
-            "n.toml:2: lease.rebind: rebind is a duration, so renew must also be a duration, such as \"30m\"",
-        ],
+        &["n.toml:2: lease.rebind: `rebind` is a duration rather than a fraction, so `renew` \
+             must also be a duration, such as \"30m\""],
     );
     check(
         "[lease]\nrenew = 2.0",
@@ -190,9 +190,8 @@ fn a_bad_network_is_refused_with_line_key_and_reason() {
     );
     check(
         "[options]\ncolour = \"red\"",
-        &[
-            "n.toml:2: options.colour: unknown option; use colour = { code = N, value = \"0x…\" } if you know its code",
-        ],
+        &["n.toml:2: options.colour: unknown option; to set an option by its numeric code, use \
+             colour = { code = N, value = \"0x…\" }"],
     );
     check(
         "[options]\nrouters = [\"10.0.0\"]",
@@ -222,7 +221,8 @@ fn a_bad_network_is_refused_with_line_key_and_reason() {
         "[leasequery]\npermitted = [\"10.0.0.1/8\"]\ndialects = [\"kea\"]\nmax_connections = 0",
         &[
             "n.toml:2: leasequery.permitted[0]: `10.0.0.1/8` has host bits set; use \"10.0.0.0/8\"",
-            "n.toml:3: leasequery.dialects[0]: `kea` is not a dialect; use \"rfc\" or \"draft\"",
+            "n.toml:3: leasequery.dialects[0]: `kea` is not a leasequery dialect; use \"rfc\" or \
+             \"draft\"",
             "n.toml:4: leasequery.max_connections: must be an integer from 1 to 10000",
         ],
     );
@@ -263,9 +263,11 @@ fn what_does_not_fit_together_is_refused_with_both_places() {
         reservations,
         &[
             "n.toml:6: subnet[0].reservation[1]: 10.0.0.5 is already reserved by \
-         subnet[0].reservation[0]; remove one",
+             subnet[0].reservation[0]; remove one of the reservations",
             "n.toml:6: subnet[0].reservation[1]: mac 00:00:00:00:00:01 already has a reservation in this subnet (subnet[0].reservation[0]); remove one of the two",
-            "n.toml:9: subnet[0].reservation[2]: the reservation has 0 client identifiers; specify exactly one of mac, client-id, circuit-id, remote-id, subscriber-id, relay-id, match",
+            "n.toml:9: subnet[0].reservation[2]: the reservation has 0 client identifiers; \
+             specify exactly one of mac, client-id, circuit-id, remote-id, subscriber-id, \
+             relay-id or match",
             "n.toml:11: subnet[0].reservation[3]: 10.0.1.5 is not inside 10.0.0.0/24; use \
          10.0.0.1-10.0.0.254",
         ],
@@ -325,9 +327,9 @@ fn a_bad_member_is_refused_with_line_key_and_reason() {
             "{peer}[peer.tls]\ncertificate = \"c\"\nkey = \"k\"\nca = \"a\"\n\
              [admin]\nlisten = \"10.0.0.1:1\""
         ),
-        &[
-            "m.toml:11: admin.tls: missing; specify a certificate and key: 10.0.0.1:1 is not a loopback address, so it requires TLS, and the built-in CA is unavailable when `peer.tls` is set",
-        ],
+        &["m.toml:11: admin.tls: missing; specify a certificate and key (TLS is required \
+             because 10.0.0.1:1 is not a loopback address, and the built-in CA cannot issue the \
+             certificate when `peer.tls` is set)"],
     );
     check(
         &format!("{peer}[admin.tls]\nkey = \"k\""),
@@ -337,7 +339,7 @@ fn a_bad_member_is_refused_with_line_key_and_reason() {
     );
     check(
         &format!("{peer}[log]\nformat = \"xml\""),
-        &["m.toml:8: log.format: `xml` is not a log format; use \"text\" or \"json\""],
+        &["m.toml:8: log.format: `xml` is not a valid log format; use \"text\" or \"json\""],
     );
     check(
         &peer.replace("id = 3", "id = 0"),

@@ -98,9 +98,9 @@ impl GeneratedClasses {
             self.of_hosts.push((rest, name));
         } else {
             host.parameters = Parameters { lease: LeaseTimes::default(), when: Vec::new(), ..all };
-            let advice = "Too many hosts have their own conditional settings or lease times, so \
-                this host was imported without those settings. Set `lease` and `boot.script` in \
-                the host file.";
+            let advice = "This host's conditional settings and lease times were not imported, \
+                because too many hosts have such settings. If needed, set its lease time \
+                (`lease`) and boot script (`boot.script`) in hosts.jsonl.";
             report.missing(&host.place, &format!("host {}", host.name), advice);
         }
     }

@@ -183,8 +183,9 @@ pub(crate) fn settle(hosts: Vec<Host>, network: &Network, report: &mut ImportRep
             && !host.keys.is_empty()
             && host.keys.iter().all(|(kind, _)| *kind == KeyKind::ClientId)
         {
-            let advice = "Client identifiers are ignored where `ignore_client_id` is set. Add \
-                this client's MAC address to the host file.";
+            let advice = "This host has only a client identifier, which is ignored in subnets \
+                that set `ignore_client_id`. Add the client's MAC address to its entry in \
+                hosts.jsonl.";
             report.changed(&host.place, &format!("host {}", host.name), advice);
         }
         let twin = host.addresses.iter().find_map(|address| by_address.get(address).copied());
@@ -205,7 +206,7 @@ pub(crate) fn settle(hosts: Vec<Host>, network: &Network, report: &mut ImportRep
                 &format!("host {}", host.name),
                 format!(
                     "{} ({}) has the same address but different settings. Merge the two hosts in \
-                     the host file.",
+                     hosts.jsonl.",
                     settled[twin].name, settled[twin].place
                 ),
             ),
@@ -226,8 +227,8 @@ fn check_addresses(
     host.addresses.retain(|address| {
         let advice = match prefix_of(*address) {
             None => {
-                "This address is not in any subnet of network.toml. Add the subnet, or correct \
-                 the address."
+                "This address is not in any subnet defined in network.toml. Add the subnet, or \
+                 correct the address."
             }
             Some(prefix) if subnet.is_some_and(|subnet| subnet != prefix) => {
                 "This reserved address is outside the host's subnet. Correct the address or the \
@@ -273,7 +274,7 @@ fn separate_keys(
                 Some((other, at)) => {
                     format!(
                         "{other} ({at}) is a reservation for the same client. Merge the two \
-                         hosts in the host file."
+                         hosts in hosts.jsonl."
                     )
                 }
                 None if key.0 == KeyKind::CircuitId && subnet.is_none() => {

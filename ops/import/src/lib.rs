@@ -84,8 +84,8 @@ pub enum ImportError {
     },
     /// A configuration includes too much, or itself.
     #[error(
-        "{file}: too many includes, or the files are too large in total; the limits are \
-         {INCLUDES_MAX} files, {INCLUDE_DEPTH_MAX} nesting levels and {} MiB",
+        "{file}: the included files exceed a limit; at most {INCLUDES_MAX} files, \
+         {INCLUDE_DEPTH_MAX} nesting levels and a total of {} MiB are allowed",
         CONFIG_LEN_MAX >> 20
     )]
     TooLarge {

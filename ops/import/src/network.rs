@@ -140,8 +140,8 @@ impl Network {
             match subnet.filter(|subnet| subnet.reservations.len() < EXPRESSION_RESERVATIONS_MAX) {
                 Some(subnet) => subnet.reservations.push(reservation),
                 None => {
-                    let advice = "Too many reservations in this subnet use an expression. Add \
-                        this reservation by MAC address instead, using `leasehold host add`.";
+                    let advice = "Too many reservations in this subnet use a `match` expression. \
+                        Use `leasehold host add` to add this reservation by MAC address instead.";
                     report.missing(&reservation.place, &reservation.expression, advice);
                 }
             }
@@ -258,8 +258,7 @@ impl Class {
         let mut keys = vec![("name", json!(self.name))];
         match self.condition {
             Condition::Nobody => writer.text.push_str(
-                "\n# This class contains only the hosts that are assigned to it in the host \
-                     file.",
+                "\n# This class contains only the hosts that are assigned to it in hosts.jsonl.",
             ),
             // A condition without a text was left out when the parts were settled.
             _ => keys.push(("match", json!(self.condition.text().unwrap_or_default()))),

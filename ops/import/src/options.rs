@@ -229,12 +229,12 @@ pub(crate) fn written_by_server(code: u8) -> Option<&'static str> {
             "The host name option can be set only in a host reservation. Use `leasehold host \
                  set NAME --hostname …`."
         }
-        51 => "Set the lease time in the `lease` section.",
-        54 => "The server identifier is set per server, as `server_id` in member.toml.",
-        58 | 59 => "Set T1 and T2 as `renew` and `rebind` in the `lease` section.",
+        51 => "The lease time cannot be set as an option. Set it in the `lease` section.",
+        54 => "The server identifier is configured per server. Set `server_id` in member.toml.",
+        58 | 59 => "To configure T1 and T2, set `renew` and `rebind` in the `lease` section.",
         55 => {
             "The parameter request list (option 55) cannot be overridden. To send an option even \
-             if clients do not request it, use `option = { value = …, send = \"always\" }`."
+             if clients do not request it, set it to `{ value = …, send = \"always\" }`."
         }
         50 | 52 | 53 | 57 | 61 | 82 | 90 | 91 | 92 | 118 | 221 => {
             "The server sets this option automatically. It cannot be configured."

@@ -98,7 +98,9 @@ impl Network {
             level.when.retain(|when| {
                 let reason = when.condition.text().err();
                 let reason =
-                    reason.or((room == 0).then(|| "There are too many conditions.".into()));
+                    reason
+                        .or((room == 0)
+                            .then(|| "This scope has too many conditional settings.".into()));
                 match &reason {
                     Some(reason) => {
                         let advice = format!("{reason} Add a [[class]] for these clients.");
@@ -186,8 +188,9 @@ impl Network {
                         &subnet.place,
                         &format!("relay {relay}"),
                         format!(
-                            "This relay agent also belongs to {other}. Put both subnets in the \
-                             same shared network (`network`) if they are on the same link."
+                            "This relay agent is also listed for {other}. Put both subnets in \
+                             the same shared network (using the `network` key) if they are on \
+                             the same link."
                         ),
                     );
                     return false;
@@ -226,7 +229,7 @@ pub(crate) fn settle_classes<'p>(
         if let Err(reason) = class.condition.text() {
             let advice = format!(
                 "{reason} Write the class's `match` expression manually. Until you do, the class \
-                 is empty."
+                 matches no clients."
             );
             report.missing(&class.place, &class.name, advice);
             class.condition = Condition::Nobody;
@@ -239,7 +242,7 @@ pub(crate) fn settle_classes<'p>(
         if members.iter().any(|name| all.contains(name) && !before.contains(&name[..])) {
             let advice = "The expression refers to a class that is defined later. Move that \
                 class before this one, and write the `match` expression manually. Until you do, \
-                this class is empty.";
+                this class matches no clients.";
             report.missing(&class.place, &class.name, advice);
             class.condition = Condition::Nobody;
         }
@@ -251,7 +254,7 @@ pub(crate) fn settle_classes<'p>(
     absent.extend(by_pool.chain(by_host).map(|(name, place)| (name.clone(), place.clone())));
     for (name, place) in absent.into_iter().filter(|(name, _)| !all.contains(name)) {
         let advice = "This class was not defined, so the importer created it. It contains only \
-            the hosts that are assigned to it in the host file.";
+            the hosts that are assigned to it in hosts.jsonl.";
         report.changed(&place, &format!("class {name}"), advice);
         classes.insert(0, Class::new(name, &place, Condition::Nobody));
     }

@@ -166,7 +166,8 @@ impl Edit {
                     |it: &&SubnetEntry| it.pool.iter().any(|pool| pool.classes.contains(name));
                 if let Some(subnet) = objects.all_subnets().find(uses) {
                     return Err(EditError::Taken(format!(
-                        "a pool in subnet {} is restricted to class {name}; change that pool first",
+                        "a pool in subnet {} is restricted to class {name}; remove the class \
+                         from that pool first",
                         objects.key(subnet)
                     )));
                 }

@@ -76,11 +76,11 @@ fn reach_in_dns(known: Option<&SubnetEntry>, new: &SubnetEntry) -> Option<String
     }) {
         "`client_domain`"
     } else if !names(new).is_subset(&known.map(names).unwrap_or_default()) {
-        "`hostname` in a subnet's `reservation` list (use a host reservation instead)"
+        "`hostname` in a subnet's `reservation` list (rather than in a host reservation)"
     } else {
         return None;
     };
-    Some(format!("{key} can affect the DNS names of other subnets"))
+    Some(format!("setting {key} can affect the DNS names of clients in other subnets"))
 }
 
 /// Returns a new setting by which an IPv6 subnet could take prefixes or clients from others.
@@ -97,7 +97,8 @@ fn reach_in_ipv6(
     let has_more = |new: &[String], known: &[String]| new.iter().any(|it| !known.contains(it));
     if has_more(&new.relays, &known.relays) || has_more(&new.interface_ids, &known.interface_ids) {
         return Some(
-            "`relays` and `interface_ids` can match clients that belong to other subnets"
+            "adding entries to `relays` or `interface_ids` could attract clients that belong to \
+             other subnets"
                 .to_owned(),
         );
     }

@@ -96,7 +96,8 @@ pub(super) fn plan(
             check_version(Some(&old[position]), None, version.as_deref(), &described(name))?;
             if let Some(subnet) = objects.all_subnets().find(|it| it.prefix_pools.contains(name)) {
                 return Err(EditError::Taken(format!(
-                    "subnet {} uses prefix pool {name}; change that subnet first",
+                    "subnet {} uses prefix pool {name}; remove the pool from that subnet's \
+                     `prefix_pools` first",
                     objects.key(subnet)
                 )));
             }

@@ -105,7 +105,8 @@ fn synchronise(
         let known = position.map(|position| &old[position]);
         if known.is_some_and(|known| !known.labels.contains(label)) {
             return Err(EditError::Taken(format!(
-                "subnet {key} does not have the label `{label}`; add the label, or omit the subnet"
+                "subnet {key} does not have the label `{label}`; add the label to the existing \
+                 subnet, or omit the subnet from the request"
             )));
         }
         if !entry.labels.contains(label) {
@@ -113,7 +114,10 @@ fn synchronise(
         }
         check_version(known, Some(&entry), entry.version.as_deref(), &subnet(&key))?;
         if let Some(key) = wanted.replace(key) {
-            return Err(EditError::Wrong(format!("subnet {key} is listed twice; remove one")));
+            return Err(EditError::Wrong(format!(
+                "subnet {key} is listed twice; remove the \
+                duplicate"
+            )));
         }
         plan.set(old, position, entry);
     }

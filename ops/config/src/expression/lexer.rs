@@ -129,7 +129,9 @@ impl<'t> Lexer<'t> {
                 }
                 [b'\\', ..] => {
                     let reason =
-                        "expected \\\\, \\\", \\' or \\x followed by two hex digits".to_owned();
+                        "expected a valid escape sequence: \\\\, \\\", \\' or \\xHH (two hex \
+                         digits)"
+                            .to_owned();
                     return Err(Fault { at, reason });
                 }
                 [octet, ..] => {

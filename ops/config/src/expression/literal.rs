@@ -66,7 +66,7 @@ pub(super) fn number(lexer: &mut Lexer<'_>, kind: Kind) -> Result<u32, Fault> {
     let fault = lexer.fault("expected a number or an address");
     if matches!(kind, Kind::Octets | Kind::Text | Kind::Address6) {
         return Err(lexer.fault(
-            "this field cannot be compared with `<` or `>`; expected `=`, `in` or `starts-with`",
+            "this field cannot be compared using `<` or `>`; expected `=`, `in` or `starts-with`",
         ));
     }
     match read(lexer, kind) {

@@ -109,7 +109,8 @@ pub(super) fn of_family(field: Field, family: ClassFamily) -> Result<Field, Stri
         ),
         _ => (
             !family.has_ipv4(),
-            "this field exists only in DHCPv4; expected a field such as duid or option6.NAME",
+            "this field exists only in DHCPv4; expected a DHCPv6 field such as `duid` or \
+             `option6.NAME`",
         ),
     };
     if is_absent { Err(reason.to_owned()) } else { Ok(field) }

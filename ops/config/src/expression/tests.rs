@@ -185,7 +185,8 @@ fn what_is_wrong_is_said_with_its_place() {
     check(
         "chaddr < 7",
         9,
-        "this field cannot be compared with `<` or `>`; expected `=`, `in` or `starts-with`; unexpected `7`",
+        "this field cannot be compared using `<` or `>`; expected `=`, `in` or `starts-with`; \
+         unexpected `7`",
     );
     check("giaddr = 7", 9, "expected an address, a range of addresses or a prefix; unexpected `7`");
     check("giaddr < 10.0.0.0/8", 9, "expected a number or an address; unexpected `10.0.0.0/8`");
@@ -235,7 +236,11 @@ fn what_is_wrong_is_said_with_its_place() {
     check("chaddr[1] = 01", 8, "expected `..` between the start and end offsets; unexpected `]`");
     check("chaddr in [01:02 03]", 17, "expected `,` or `]`; unexpected `03`");
     check("file = 'x", 7, "unterminated string: missing '");
-    check("file = 'x\\n'", 9, "expected \\\\, \\\", \\' or \\x followed by two hex digits");
+    check(
+        "file = 'x\\n'",
+        9,
+        "expected a valid escape sequence: \\\\, \\\", \\' or \\xHH (two hex digits)",
+    );
     check("htype = 1 & hlen = 6", 10, "unexpected character `&`");
     check(
         "option.60 starts-with 7",

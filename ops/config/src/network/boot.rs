@@ -48,9 +48,10 @@ impl BootKeys {
         let given: u8 = given.map(|((_, field), _)| field).sum();
         let field = |name: &str| match FIELDS.iter().find(|(known, _)| *known == name) {
             Some((_, field)) if given & field == 0 => Ok(*field),
-            Some(_) => {
-                Err(format!("`{name}` is both set and listed in `without`; remove one of the two"))
-            }
+            Some(_) => Err(format!(
+                "`{name}` is set, but is also suppressed by the `without` list; \
+                    remove either the setting or the list entry"
+            )),
             None => Err(format!(
                 "`{name}` is not a valid field; use {}",
                 FIELDS.map(|(name, _)| name).join(", ")

@@ -31,7 +31,7 @@ pub(super) fn read(root: &mut Section<'_>, cluster: &Layer<'_>) -> Vec<Class> {
             known.limit_numbers().any(|it| class.limit_numbers().any(|own| own == it))
         }) {
             item.fail(format!(
-                "the names {} and {} have the same hash; rename one of them",
+                "the class names {} and {} cause an internal hash collision; rename one of them",
                 class.name, twin.name
             ));
         } else if classes.len() >= CLASSES_MAX {
@@ -40,7 +40,8 @@ pub(super) fn read(root: &mut Section<'_>, cluster: &Layer<'_>) -> Vec<Class> {
         } else if questions > CLASS_QUESTIONS_MAX {
             item.fail(format!(
                 "the class expressions contain more than {CLASS_QUESTIONS_MAX} comparisons in \
-                 total; a list counts as one comparison"
+                 total; to reduce the number, compare a field with a list of values, which \
+                 counts as one comparison"
             ));
             break;
         } else {
@@ -107,14 +108,18 @@ fn take_family(section: &mut Section<'_>) -> ClassFamily {
             | "prefixes_per_line"
                 if !family.has_ipv6() =>
             {
-                "applies only to DHCPv6 clients; add family = \"all\" or \"ipv6\""
+                "applies only to DHCPv6 clients; set the class's `family` to \"all\" or \"ipv6\""
             }
             _ if family.has_ipv4() => continue,
-            "options" | "boot" => "applies only to DHCPv4 clients; use options6",
-            "lease" => "applies only to DHCPv4 clients; use lease6",
-            "addresses" => "applies only to DHCPv4 clients; use addresses6 or prefixes",
+            "options" | "boot" => "applies only to DHCPv4 clients; for DHCPv6, use `options6`",
+            "lease" => "applies only to DHCPv4 clients; for DHCPv6, use `lease6`",
+            "addresses" => {
+                "applies only to DHCPv4 clients; for DHCPv6, use `addresses6` or \
+                `prefixes`"
+            }
             "addresses_per_remote_id" | "addresses_per_circuit_id" => {
-                "applies only to DHCPv4 clients; use addresses_per_line or prefixes_per_line"
+                "applies only to DHCPv4 clients; for DHCPv6, use `addresses_per_line` or \
+                 `prefixes_per_line`"
             }
             _ => continue,
         };

@@ -191,7 +191,10 @@ fn domain_name(text: &str) -> Result<String, String> {
 fn option_code(text: &str) -> Result<u8, String> {
     let code = OptionCode::by_name(text).map(|code| code.0).or_else(|| text.parse().ok());
     code.ok_or_else(|| {
-        format!("`{text}` is not an option; use a value such as \"routers\" or \"224\"")
+        format!(
+            "`{text}` is not a known DHCP option; use a name such as \"routers\" or a code \
+            such as \"224\""
+        )
     })
 }
 

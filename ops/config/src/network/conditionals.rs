@@ -48,8 +48,8 @@ pub(super) fn read_list<T>(
     for item in list.map(|item| item.items()).unwrap_or_default() {
         if all.len() + outer.len() >= CONDITIONALS_MAX {
             item.fail(format!(
-                "too many `when` entries; the limit is {} per scope, including inherited \
-                 entries; merge entries that set the same values",
+                "too many `when` entries (the limit is {} per scope, including inherited \
+                 entries); merge entries that set the same values",
                 CONDITIONALS_MAX
             ));
             break;
@@ -143,6 +143,6 @@ mod tests {
         check("[[when]]\nboot.file = 'a'", "specify the expression");
         check(&"[[when]]\nmatch = 'known'\n".repeat(65), "when[64]: too many `when` entries");
         check("[boot]\nwithout = ['name']", "`name` is not a valid field");
-        check("[boot]\nfile = 'a'\nwithout = ['file']", "both set and listed");
+        check("[boot]\nfile = 'a'\nwithout = ['file']", "is set, but is also suppressed");
     }
 }

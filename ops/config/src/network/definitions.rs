@@ -95,7 +95,11 @@ impl Definitions {
         if new.space == Space::Options {
             let code = OptionCode(new.code);
             if let Some(known) = code.name().filter(|_| !code.is_private_for_clients()) {
-                item.fail(format!("option {} is predefined as {known}; use that name", new.code));
+                item.fail(format!(
+                    "option {} is predefined as {known}; use that name instead of \
+                    defining the option",
+                    new.code
+                ));
                 return false;
             }
             if OptionCode::by_name(&new.name).is_some() {
@@ -113,7 +117,7 @@ impl Definitions {
 fn read(item: &ConfigValue<'_>) -> Option<Definition> {
     let mut section = item.section()?;
     let name = take_name(&mut section);
-    let code = section.need("code", "specify the option code, 1 to 254");
+    let code = section.need("code", "specify the option code (1 to 254)");
     let format = section
         .need("format", "specify the value format, such as \"text\" or \"addresses\"")
         .and_then(|item| item.parse(format));
@@ -123,7 +127,8 @@ fn read(item: &ConfigValue<'_>) -> Option<Definition> {
     let space = match enterprise {
         Some(item) if vendor => {
             item.fail(
-                "option 43 does not use enterprise numbers; set `vendor` or `enterprise`, not both",
+                "set either `vendor` (for option 43) or `enterprise` (for option 125), but not \
+                 both",
             );
             return None;
         }

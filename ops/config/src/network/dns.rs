@@ -92,13 +92,13 @@ pub(super) fn read<'a>(mut section: Section<'a>, vpns: &Vpns<'a>) -> DnsSettings
 /// need different servers, or different keys for views at the same server.
 fn clash(zone: &DnsZone, known: &DnsZone, place: &str) -> Option<String> {
     if zone.vpn == known.vpn {
-        return Some(format!("this is the same zone as {place}; merge them"));
+        return Some(format!("this is the same zone as {place}; merge the two entries"));
     }
     let both = zone.servers.iter().find(|server| known.servers.contains(server));
     both.filter(|_| zone.key == known.key).map(|server| {
         format!(
-            "this zone on {server} is also used by {place}, which is in another VPN; give each \
-             VPN its own DNS server, or its own TSIG key and DNS view"
+            "this zone on {server} is also used by {place}, which is in another VPN; use a \
+             separate DNS server for each VPN, or use separate DNS views with different TSIG keys"
         )
     })
 }
@@ -128,7 +128,7 @@ fn read_keys(list: Option<ConfigValue<'_>>, settings: &mut DnsSettings) -> Vec<O
             continue;
         };
         if settings.keys.iter().any(|known| known.name == name) {
-            item.fail("a key with this name already exists; remove one");
+            item.fail("a TSIG key with this name already exists; remove one of the two keys");
             continue;
         }
         settings.keys.push(DnsKey { name, algorithm, secret });

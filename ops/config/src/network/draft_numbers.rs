@@ -94,7 +94,7 @@ fn refuse_assigned_type(number: &Number<'_>, by_requestor: bool) {
         true => item.fail(
             "message type 10 is also DHCPLEASEQUERY in RFC 4388; choose another number, or set \
              dialect = \"draft\" in [[leasequery.requestor]] for each requestor that uses the \
-             draft protocol",
+             pre-RFC leasequery protocol",
         ),
         false => item.fail(format!(
             "{} is assigned to another message type ({assigned}); choose 19 or above, or set \

@@ -188,7 +188,7 @@ pub(super) fn vendor_classes(
         section.finish();
         let Some(identifier) = identifier else { continue };
         if classes.iter().any(|known| known.identifier == identifier) {
-            item.fail("a class for this identifier already exists; merge the two classes");
+            item.fail("a vendor class with this identifier already exists; merge the two classes");
             continue;
         }
         classes.push(VendorClass { identifier, options: options.unwrap_or_default() });

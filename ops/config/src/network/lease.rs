@@ -155,15 +155,17 @@ impl<'a> LeaseKeys<'a> {
 /// Returns the problem if T1 may not come before T2.
 pub(super) fn misordered(renew: LeasePart, rebind: LeasePart) -> Option<&'static str> {
     match (renew, rebind) {
-        (LeasePart::Permille(renew), LeasePart::Permille(rebind)) if renew >= rebind => {
-            Some("renew must be less than rebind; typical values are 0.5 and 0.875")
-        }
+        (LeasePart::Permille(renew), LeasePart::Permille(rebind)) if renew >= rebind => Some(
+            "renew must be less than rebind; typical values are renew = 0.5 and rebind = \
+                0.875",
+        ),
         (LeasePart::Seconds(renew), LeasePart::Seconds(rebind)) if renew >= rebind => {
             Some("renew must be less than rebind; typical values are 1/2 and 7/8 of the lease time")
         }
-        (LeasePart::Permille(_), LeasePart::Seconds(_)) => {
-            Some("rebind is a duration, so renew must also be a duration, such as \"30m\"")
-        }
+        (LeasePart::Permille(_), LeasePart::Seconds(_)) => Some(
+            "`rebind` is a duration rather than a fraction, so `renew` must also be a \
+                duration, such as \"30m\"",
+        ),
         _ => None,
     }
 }

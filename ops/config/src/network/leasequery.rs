@@ -116,7 +116,7 @@ fn dialect(text: &str) -> Result<LeasequeryDialect, String> {
     match text {
         "rfc" => Ok(LeasequeryDialect::Rfc),
         "draft" => Ok(LeasequeryDialect::Draft),
-        _ => Err(format!("`{text}` is not a dialect; use \"rfc\" or \"draft\"")),
+        _ => Err(format!("`{text}` is not a leasequery dialect; use \"rfc\" or \"draft\"")),
     }
 }
 
@@ -163,7 +163,10 @@ fn permitted_options(item: &ConfigValue<'_>) -> Option<Vec<u8>> {
         let by_number = text.parse().ok().filter(|code| (1..=254).contains(code));
         let code = by_number.or_else(|| OptionCode::by_name(text).map(|code| code.0));
         if code.is_none() {
-            item.fail(format!("`{text}` is not an option; use its name or its code (1 to 254)"));
+            item.fail(format!(
+                "`{text}` is not a known DHCP option; use an option name or a code \
+                from 1 to 254"
+            ));
         }
         code
     };
@@ -196,7 +199,11 @@ fn read_secrets(list: Option<ConfigValue<'_>>) -> Vec<LeasequerySecret> {
     let mut secrets = Vec::new();
     for item in list.map(|list| list.items()).unwrap_or_default() {
         let Some(mut section) = item.section() else { continue };
-        let id = section.need("id", "specify the secret ID, a number that the requestor sends");
+        let id = section.need(
+            "id",
+            "specify the numeric ID that the requestor sends to identify \
+            this secret",
+        );
         let id = id.and_then(|id| id.integer(0..=u32::MAX.into()));
         let protocol = section
             .need("protocol", "specify \"delayed\" (HMAC-MD5) or \"token\"")
@@ -209,7 +216,10 @@ fn read_secrets(list: Option<ConfigValue<'_>>) -> Vec<LeasequerySecret> {
         // The upper bound has 32 bits.
         let id = id as u32;
         if let Some(first) = seen.get(&id) {
-            item.fail(format!("secret ID {id} is already used by {}; remove one", first.path));
+            item.fail(format!(
+                "secret ID {id} is already used by {}; remove one of the two secrets",
+                first.path
+            ));
             continue;
         }
         seen.insert(id, item);
@@ -222,7 +232,10 @@ fn protocol(text: &str) -> Result<AuthenticationProtocol, String> {
     match text {
         "token" => Ok(AuthenticationProtocol::ConfigurationToken),
         "delayed" => Ok(AuthenticationProtocol::Delayed),
-        _ => Err(format!("`{text}` is not a protocol; use \"token\" or \"delayed\"")),
+        _ => Err(format!(
+            "`{text}` is not a supported authentication protocol; use \"token\" or \
+            \"delayed\""
+        )),
     }
 }
 
@@ -286,7 +299,8 @@ fn read_requestor(
         };
         if !is_spoken {
             item.fail(
-                "this dialect is not listed in leasequery.dialects; add it there or remove it here",
+                "this leasequery dialect is not enabled; add it to `leasequery.dialects`, or \
+                 remove this key",
             );
         }
         Some(dialect)
@@ -335,7 +349,7 @@ fn query(text: &str) -> Result<LeasequeryKind, String> {
     ];
     ALL.into_iter().find(|kind| kind.as_str() == text).ok_or_else(|| {
         let known: Vec<&str> = ALL.iter().map(|kind| kind.as_str()).collect();
-        format!("`{text}` is not a query type; use one of {}", known.join(", "))
+        format!("`{text}` is not a valid query type; use one of {}", known.join(", "))
     })
 }
 

@@ -88,9 +88,9 @@ fn warn_if_in_pool(draft: &SubnetDraft<'_>, what: &str, address: Ipv4Addr) {
         && !is_reserved()
     {
         item.warn(format!(
-            "{pool} includes the {what} {address}, whose address will never be assigned to a \
-             client; add exclude = [\"{address}\"], and also exclude any other devices with \
-             static addresses"
+            "{pool} includes the {what} {address}; Leasehold will never assign this address to a \
+             client, but you should add exclude = [\"{address}\"] and exclude any other static \
+             addresses in the pool"
         ));
     }
 }

@@ -229,14 +229,18 @@ fn network_of_any_family(text: &str) -> Result<replication_ledger::Prefix6, Stri
 
 fn read_auto_partner_down(mut order: Section<'_>) -> Option<AutoPartnerDown> {
     let member = order
-        .need("member", "specify the ID of the member that may declare partner-down automatically")
+        .need(
+            "member",
+            "specify the ID of the member that may automatically declare its partner \
+            down",
+        )
         .and_then(|item| item.integer(1..=u64::from(u32::MAX)));
     let after = order.need("after", "add a setting such as after = \"5m\"").and_then(|item| {
         let seconds = item.parse(value::duration)?;
         if seconds < AUTO_PARTNER_DOWN_MIN {
             item.fail(
-                "this delay is too short to distinguish a partner restart from a failure; use at \
-                 least \"1m\"",
+                "this delay is too short, so a restart of the partner could be mistaken for a \
+                 failure; use at least \"1m\"",
             );
         }
         Some(seconds)
@@ -316,7 +320,7 @@ fn read_reservation<'a>(
     if keys.len() != 1 {
         item.fail(format!(
             "the reservation has {} client identifiers; specify exactly one of mac, client-id, \
-             circuit-id, remote-id, subscriber-id, relay-id, match",
+             circuit-id, remote-id, subscriber-id, relay-id or match",
             keys.len()
         ));
         return None;

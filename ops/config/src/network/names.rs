@@ -103,7 +103,8 @@ fn is_hyphen(text: &str) -> Result<bool, String> {
         "-" => Ok(true),
         "" => Ok(false),
         _ => Err(format!(
-            "`{text}` is not a valid replacement; use \"-\", or \"\" to drop invalid characters"
+            "`{text}` is not a valid replacement; use \"-\" to replace invalid characters, or \
+             \"\" to drop them"
         )),
     }
 }

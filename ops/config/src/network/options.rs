@@ -64,7 +64,8 @@ fn sub_options(section: &Section<'_>, space: Space, definitions: &Definitions) -
             (None, Some(code)) => (code, item.parse(value::identifier).map(|v| v.to_vec())),
             (None, None) => {
                 item.fail(format!(
-                    "unknown sub-option; use its code, or add an [[option_definition]] for {name}"
+                    "unknown sub-option; use its numeric code, or add an [[option_definition]] \
+                     for {name}"
                 ));
                 continue;
             }
@@ -76,7 +77,7 @@ fn sub_options(section: &Section<'_>, space: Space, definitions: &Definitions) -
                 value.len()
             ));
         } else if found.insert(code, value).is_some() {
-            item.fail(format!("sub-option {code} is set twice; remove one"));
+            item.fail(format!("sub-option {code} is set twice; remove the duplicate"));
         }
     }
     // The length is at most 255, so it fits.
@@ -117,7 +118,7 @@ fn in_long_form(
     let named = named.or_else(|| OptionCode::by_name(name));
     let code = match named {
         Some(_) => section.take("code"),
-        None => section.need("code", "specify the option code, 1 to 254"),
+        None => section.need("code", "specify the option code (1 to 254)"),
     };
     let sending = section.take("send").and_then(|item| item.parse(sending)).unwrap_or_default();
     if sending == Sending::Never {
@@ -181,16 +182,16 @@ fn by_name(name: &str, item: &ConfigValue<'_>, definitions: &Definitions) -> Opt
                 line, use --family ipv6 or --option6); ";
         }
         item.fail(format!(
-            "unknown option; {suggestion}use {name} = {{ code = N, value = \"0x…\" }} if you know \
-             its code"
+            "unknown option; {suggestion}to set an option by its numeric code, use {name} = {{ \
+             code = N, value = \"0x…\" }}"
         ));
         return None;
     };
     refuse_set_by_server(code, item)?;
     if code.is_private_for_clients() {
         item.fail(format!(
-            "option {code} is reserved for leasequery; to send it to clients, define it under \
-             another name: NAME = {{ code = {}, value = \"…\" }}",
+            "option {code} is reserved for leasequery; to send clients an option with the same \
+             code, give it a name of your own, such as my-option = {{ code = {}, value = \"…\" }}",
             code.0
         ));
         return None;

@@ -147,7 +147,10 @@ fn reservations(draft: &mut SubnetDraft<'_>) {
             item.fail(format!("{address} is not inside {prefix}; {}", inside(prefix)));
         }
         if let Some(first) = by_address.get(&address) {
-            item.fail(format!("{address} is already reserved by {}; remove one", first.path));
+            item.fail(format!(
+                "{address} is already reserved by {}; remove one of the reservations",
+                first.path
+            ));
         } else {
             by_address.insert(address, item);
         }

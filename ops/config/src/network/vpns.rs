@@ -30,7 +30,8 @@ impl<'a> Vpns<'a> {
             known.entry(vpn.number()).or_insert_with(|| (vpn.clone(), item.clone()));
         if *first != vpn {
             item.fail(format!(
-                "VPNs {} and {} (in {}) have the same hash ({:08x}); rename one of them",
+                "the names of VPNs {} and {} (in {}) cause an internal hash collision ({:08x}); \
+                 rename one of them",
                 vpn_text(&vpn).unwrap_or_default(),
                 vpn_text(first).unwrap_or_default(),
                 place.path,
@@ -48,7 +49,10 @@ impl<'a> Vpns<'a> {
                 && !pools.any(|pool| pool.vpn == *vpn)
             {
                 let name = vpn_text(vpn).unwrap_or_default();
-                item.fail(format!("no subnet is in VPN {name}; set `vpn` in a subnet"));
+                item.fail(format!(
+                    "no subnet is in VPN {name}; correct the name, or assign a \
+                    subnet to this VPN with the `vpn` key"
+                ));
             }
         }
     }
@@ -64,13 +68,13 @@ pub(super) fn vpn(text: &str) -> Result<Vpn, String> {
         Some(digits) => {
             let octets = value::hex(digits)?;
             let id: &[u8; 7] = octets[..].try_into().map_err(|_| {
-                format!("`{text}` is not a VPN-ID; a VPN-ID must be seven octets long")
+                format!("`{text}` is not a valid VPN-ID; a VPN-ID must be seven octets long")
             })?;
             Vss::VpnId(id).encode(&mut identifier);
         }
         None if text.is_empty() || !text.is_ascii() || text.len() > NAME_LEN_MAX => {
             return Err(format!(
-                "`{text}` is not a VPN name; use 1 to {NAME_LEN_MAX} ASCII characters"
+                "`{text}` is not a valid VPN name; use 1 to {NAME_LEN_MAX} ASCII characters"
             ));
         }
         None => Vss::Name(text.as_bytes()).encode(&mut identifier),
@@ -131,7 +135,12 @@ pub fn vpn_address(text: &str) -> Result<VpnAddress, String> {
         None => (text, Some(VpnNumber::GLOBAL)),
         Some((ip, number)) => (ip, digits(number)),
     };
-    let vpn = vpn.ok_or_else(|| format!("`{text}` does not end in a VPN number"))?;
+    let vpn = vpn.ok_or_else(|| {
+        format!(
+            "`{text}` has an invalid VPN suffix; expected eight \
+        hexadecimal digits after `%`"
+        )
+    })?;
     value::address(ip).map(|ip| VpnAddress { vpn, ip })
 }
 
@@ -146,7 +155,7 @@ fn numbered(VpnNumber(number): VpnNumber) -> String {
 
 /// No VPN has this name.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
-#[error("VPN {text} in this or any former configuration")]
+#[error("VPN {text} in the current configuration or any earlier one")]
 pub struct UnknownVpn {
     text: String,
 }

@@ -2,13 +2,14 @@
 
 use crate::report::Weight::{self, Changed, Missing, Unneeded};
 
-const LISTENING: &str = "Set `interfaces` and `listen` in each server's member.toml.";
+const LISTENING: &str = "Interfaces and listen addresses are configured per server. Set \
+    `interfaces` and `listen` in each server's member.toml.";
 const TFTP: &str = "Leasehold has no TFTP server. Keep running dnsmasq for TFTP, with its \
     `dhcp-range` lines removed.";
-const MENU: &str = "Leasehold does not generate PXE menus. Set a boot loader for each architecture in a \
-     [[class]]; see docs/operate/network-boot.md.";
-const SCRIPT: &str = "Leasehold does not run scripts. To act on lease events, use a [[hook]] or \
-    `leasehold lease watch`.";
+const MENU: &str = "Leasehold does not generate PXE menus. Instead, add a [[class]] for each \
+    client architecture and set its boot file; see docs/operate/network-boot.md.";
+const SCRIPT: &str = "Leasehold does not run scripts. To act on lease events, use a webhook \
+    (`[[hook]]`) or `leasehold lease watch`.";
 const NAMES: &str = "This setting affects names in dnsmasq's built-in DNS server. For dynamic \
     DNS, see `[clients.dns]`.";
 
@@ -27,7 +28,12 @@ const ADVICE: &[(&str, Weight, &str)] = &[
     ("dhcp-pxe-vendor", Missing, MENU),
     ("dhcp-script", Missing, SCRIPT),
     ("dhcp-luascript", Missing, SCRIPT),
-    ("conf-script", Missing, "Run this script, save its output in a file, and import that file."),
+    (
+        "conf-script",
+        Missing,
+        "The importer does not run scripts. Run this script yourself, save \
+        its output to a file, and import that file.",
+    ),
     (
         "dhcp-lease",
         Unneeded,
@@ -49,13 +55,20 @@ const ADVICE: &[(&str, Weight, &str)] = &[
     (
         "dhcp-proxy",
         Missing,
-        "Configure the relay agent to send a Server Identifier Override (RFC 5107).",
+        "To route renewals through the relay agent, configure it to send the Server Identifier \
+         Override sub-option (RFC 5107).",
     ),
-    ("dhcp-reply-delay", Changed, "Leasehold always replies immediately."),
+    (
+        "dhcp-reply-delay",
+        Changed,
+        "Reply delays are not supported. Leasehold always replies \
+        immediately.",
+    ),
     (
         "dhcp-broadcast",
         Missing,
-        "`always_broadcast` applies to whole subnets. Set it in each subnet that needs it.",
+        "Broadcast replies can be forced only for a whole subnet. Set `always_broadcast` in each \
+         subnet that needs them.",
     ),
     (
         "dhcp-",
@@ -65,8 +78,8 @@ const ADVICE: &[(&str, Weight, &str)] = &[
     ),
 ];
 
-pub(super) const IPV6: &str = "IPv6 is not imported from dnsmasq. Add a [[subnet6]], and keep dnsmasq for router \
-     advertisements.";
+pub(super) const IPV6: &str = "DHCPv6 settings are not imported from dnsmasq. Add a [[subnet6]], \
+    and keep dnsmasq for router advertisements.";
 
 /// Returns the weight and the advice for a line with this name.
 pub(super) fn of(name: &str) -> (Weight, &'static str) {

@@ -170,7 +170,7 @@ impl Importer<'_> {
             if host.addresses.is_empty() && !host.blocked && host.host_name.is_some() {
                 host.addresses.extend(named.get(&host.name.to_ascii_lowercase()));
                 if host.addresses.is_empty() && !is_complete {
-                    let advice = "For a host without an address, dnsmasq looks up its name in \
+                    let advice = "This host has no IP address, so dnsmasq looked up its name in \
                         /etc/hosts. Copy that file into the same directory as the configuration \
                         file, and import again.";
                     self.report.changed(&host.place, &format!("host {}", host.name), advice);

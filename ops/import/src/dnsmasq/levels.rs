@@ -72,9 +72,9 @@ impl Importer<'_> {
             let on_link = Condition::on_links([subnet.link()].into_iter());
             self.generated.ignore(on_link.and(served.not()), &subnet.place);
         } else if served != Condition::ALWAYS {
-            let advice = "dnsmasq ignored this host unless it matched the tags on a `dhcp-range` \
-                in its subnet. Leasehold always assigns the reserved address. To prevent that, \
-                block the host.";
+            let advice = "dnsmasq served this host only if it matched the tags on a `dhcp-range` \
+                in its subnet. Leasehold always assigns the reserved address. If the host should \
+                not be served, mark its reservation as `blocked`.";
             let shown = format!("a host in {prefix}");
             hosts.iter().for_each(|place| self.report.changed(place, &shown, advice));
         }
@@ -261,9 +261,9 @@ impl Importer<'_> {
     fn check_subnet(&mut self, subnet: &Subnet, level: &Level, ranges: &[&Range]) {
         let shown = format!("subnet {}", subnet.prefix);
         for range in ranges.iter().filter(|range| range.is_guessed) {
-            let advice = "dnsmasq took the netmask from its interface, so the importer had to \
-                guess it. Import again with `--address ADDRESS/LENGTH`, specifying that \
-                interface's address.";
+            let advice = "The importer had to guess the netmask, because dnsmasq took it from a \
+                network interface. Import again, and pass that interface's address with \
+                `--address ADDRESS/LENGTH`.";
             self.report.changed(&range.place, &shown, advice);
         }
         let has_line = |code| {
@@ -276,8 +276,8 @@ impl Importer<'_> {
             self.addresses.is_empty() && self.serves_dns && !has_line(6),
         ];
         let advice = [
-            "Because `option:router` was not set, dnsmasq sent the relay agent's address or its \
-             own as the router. Set `routers` in this subnet's `options`.",
+            "Because `option:router` was not set, dnsmasq sent either the relay agent's address \
+             or its own address as the default router. Set `routers` in this subnet's `options`.",
             "Because `option:dns-server` was not set, dnsmasq sent its own address as the DNS \
              server. Set `domain-name-servers` in `[options]`.",
         ];
@@ -300,7 +300,7 @@ impl Importer<'_> {
             if own.is_some_and(|own| !own.contains(&first) || !own.contains(&last)) {
                 let advice = "This domain applies to an address range that covers only part of a \
                     subnet. The importer set it on the pools that start within that range. For \
-                    host reservations, set the domain under `options` in the host file.";
+                    host reservations, set the domain under `options` in hosts.jsonl.";
                 self.report.changed(&domain.place, &format!("domain={}", domain.name), advice);
             }
         }

@@ -222,7 +222,7 @@ impl<'s> Importer<'s> {
             for prefix in own.into_iter().chain([added]) {
                 if *self.links.entry(prefix).or_insert_with(|| name.clone()) != *name {
                     let advice = "A subnet can be on only one link. Put all subnets that share a \
-                        link in the same shared network (`network`).";
+                        link in the same shared network, using the `network` key.";
                     self.report.missing(place, "shared-network", advice);
                 }
             }

@@ -143,9 +143,9 @@ impl OptionLines {
                 IMPLIED.contains(code) && lines.iter().all(|it| !it.filter.0.is_empty());
             let is_mixed = has_default || lines.iter().any(|line| !line.is_forced);
             for line in lines.iter().filter(|line| is_mixed && line.is_forced) {
-                let advice = "dnsmasq forced this option only for some clients. Other clients \
-                    may now also receive it without requesting it. To send the option only on \
-                    request, remove its `send` key.";
+                let advice = "dnsmasq applied `dhcp-option-force` only to some clients. Other \
+                    clients may now also receive this option without requesting it. To send the \
+                    option only on request, remove its `send` key in network.toml.";
                 report.changed(&line.place, &format!("dhcp-option-force={code}"), advice);
             }
         }

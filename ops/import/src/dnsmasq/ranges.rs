@@ -101,7 +101,7 @@ impl Domain {
         let addresses =
             match texts[..] {
                 ["#", ..] | [] => return Err(
-                    "dnsmasq read the domain from the old server's resolv.conf; set the domain \
+                    "the domain name came from resolv.conf on the old server, so you must set it \
                      manually"
                         .into(),
                 ),

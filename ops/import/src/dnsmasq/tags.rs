@@ -157,8 +157,8 @@ impl Tags {
             for name in names.filter(|name| !view.has(name)) {
                 let advice = match name {
                     "known-othernet" => {
-                        "Leasehold cannot match clients that have a host reservation only on \
-                         another link. Add a [[class]] for these clients."
+                        "Leasehold has no equivalent for the `known-othernet` tag. Add a \
+                         [[class]] that matches the affected clients."
                     }
                     _ => {
                         "This tag is never set in the configuration, so it matches no clients. \

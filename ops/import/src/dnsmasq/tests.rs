@@ -46,7 +46,7 @@ fn what_only_the_old_machine_knew_is_asked_for() {
     check_pieces(
         import(Texts::new([("dnsmasq.conf", &text[..])]), &[], &[]),
         &[
-            "took the netmask from its interface",
+            "had to guess the netmask",
             "Set `routers` in this subnet's `options`.\n  dnsmasq.conf:6: subnet 10.0.10.0/24\n\n",
             "sent its own address as the DNS server",
             "`dhcp-boot` did not specify a server",

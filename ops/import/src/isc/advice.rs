@@ -2,29 +2,29 @@
 
 use crate::report::Weight::{self, Changed, Missing, Unneeded};
 
-const MEMBER: &str =
-    "Addresses, interfaces and ports are set per server: see `[dhcp]` in member.toml.";
+const MEMBER: &str = "Addresses, interfaces and ports are configured per server, in the `[dhcp]` \
+    section of member.toml.";
 const FILES: &str = "Leasehold stores its state in the data directory (`data_dir` in \
     member.toml) and always syncs writes to disk.";
 const LOG: &str =
     "Configure logging in the `[log]` section of member.toml and in the systemd journal settings.";
-const FAILOVER: &str = "Leasehold needs no failover declaration. Every server stores all leases \
-    and takes over if another server fails. Join the second server with `leasehold cluster \
-    token` and `leasehold cluster join`.";
-const IPV6: &str =
-    "This is a DHCPv6 statement. Use `-6` to import a `dhcpd -6` configuration file.";
+const FAILOVER: &str = "Leasehold does not need a failover declaration. Every server stores all \
+    leases and takes over if another server fails. Add the second server to the cluster with \
+    `leasehold cluster token` and `leasehold cluster join`.";
+const IPV6: &str = "This is a DHCPv6 statement. To import a DHCPv6 configuration file, pass it \
+    with the `-6` option.";
 const OMAPI: &str =
-    "The admin API replaces OMAPI. Create a token for each program with `leasehold token new`.";
+    "The admin API replaces OMAPI. Create a token for each API client with `leasehold token new`.";
 const PROGRAM: &str = "Executable statements are not supported. To act on lease events, use \
-    `leasehold lease watch`, `/v1/events` or a `[[hook]]`; to set options for specific clients, \
-    use a [[class]].";
-const LDAP: &str = "Hosts and subnets in LDAP are not imported. Add them to the host file, and \
-    import that file with `leasehold host import`.";
+    `leasehold lease watch`, the `/v1/events` API endpoint or a webhook (`[[hook]]`). To set \
+    options for specific clients, use a [[class]].";
+const LDAP: &str = "Hosts and subnets stored in LDAP are not imported. Add the subnets to \
+    network.toml. Add the hosts to hosts.jsonl, and load that file with `leasehold host import`.";
 const DNS: &str = "Leasehold always updates DNS according to RFC 4703, with DHCID records.";
 const OPTION_VERBS: &str = "Leasehold does not support `append`, `prepend`, `default` or \
     `supersede`. Set the option's complete value in `options`.";
 const ALWAYS: &str = "This behavior is always enabled in Leasehold.";
-const NEVER: &str = "Leasehold has no such setting, and does not need it to serve clients.";
+const NEVER: &str = "Leasehold has no equivalent setting. Clients can be served without it.";
 
 /// Statements by their first word.
 const STATEMENTS: &[(&str, Weight, &str)] = &[
@@ -37,7 +37,7 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     (
         "always-reply-rfc1048",
         Missing,
-        "BOOTP clients receive options only if their request included options.",
+        "Leasehold sends options to a BOOTP client only if the client's request contains options.",
     ),
     ("append", Missing, OPTION_VERBS),
     ("check-secs-byte-order", Unneeded, NEVER),
@@ -47,8 +47,9 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     (
         "ddns-hostname",
         Missing,
-        "DNS names are taken from the client's request or its host reservation. For clients \
-         without a name, set `generated` in `[clients.dns]` to derive a name from the address.",
+        "Leasehold takes DNS names from the client's request or its host reservation. To \
+         generate a name from the IP address when a client has none, set the `generated` key in \
+         `[clients.dns]`.",
     ),
     (
         "ddns-local-address4",
@@ -69,7 +70,7 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     (
         "dhcp-cache-threshold",
         Unneeded,
-        "Leasehold stores every renewal efficiently, and needs no lease cache.",
+        "Leasehold does not need lease caching, because it stores renewals efficiently.",
     ),
     ("dhcpv6-lease-file-name", Unneeded, IPV6),
     ("dhcpv6-pid-file-name", Unneeded, IPV6),
@@ -77,12 +78,22 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     (
         "do-forward-updates",
         Missing,
-        "Both forward and reverse records are updated. To disable forward or reverse updates, \
-         omit the corresponding [[dns.zone]].",
+        "Leasehold updates both forward and reverse records. To disable updates for a zone, \
+         remove its [[dns.zone]] section.",
     ),
     ("dont-use-fsync", Unneeded, FILES),
-    ("dynamic-bootp-lease-cutoff", Missing, "BOOTP clients keep their addresses permanently."),
-    ("dynamic-bootp-lease-length", Missing, "BOOTP clients keep their addresses permanently."),
+    (
+        "dynamic-bootp-lease-cutoff",
+        Missing,
+        "BOOTP leases do not expire in Leasehold, so BOOTP \
+        clients keep their addresses permanently.",
+    ),
+    (
+        "dynamic-bootp-lease-length",
+        Missing,
+        "BOOTP leases do not expire in Leasehold, so BOOTP \
+        clients keep their addresses permanently.",
+    ),
     ("echo-client-id", Unneeded, ALWAYS),
     ("eval", Missing, PROGRAM),
     ("execute", Missing, PROGRAM),
@@ -92,18 +103,20 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     (
         "get-lease-hostnames",
         Missing,
-        "Leasehold does not look up host names in DNS. Set `hostname` for the hosts that need one.",
+        "Leasehold does not look up host names in DNS. To send a host name to a client, set \
+         `hostname` in its reservation.",
     ),
     (
         "host-identifier",
         Missing,
-        "The host file does not support this type of identifier. Add a [[subnet.reservation]] \
+        "This type of identifier is not supported in hosts.jsonl. Add a [[subnet.reservation]] \
          with a `match` expression for this client.",
     ),
     (
         "infinite-is-reserved",
         Missing,
-        "Add a host reservation for each client that must keep its address permanently.",
+        "Leasehold does not turn infinite leases into reservations. Add a host reservation for \
+         each client that must keep its address permanently.",
     ),
     (
         "interface",
@@ -133,7 +146,12 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
          includes an alert rule for it.",
     ),
     ("max-ack-delay", Unneeded, FILES),
-    ("min-secs", Missing, "All servers are active, and clients are load-balanced across them."),
+    (
+        "min-secs",
+        Missing,
+        "This setting is not supported. All Leasehold servers are active, and \
+        clients are load-balanced across them.",
+    ),
     ("omapi-key", Unneeded, OMAPI),
     ("omapi-port", Unneeded, OMAPI),
     ("on", Missing, PROGRAM),
@@ -150,7 +168,7 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
         "ping-cltt-secs",
         Unneeded,
         "When `ping_check` is enabled, Leasehold pings every address before offering it, unless \
-         the client already held that address.",
+         the address was last leased to the same client.",
     ),
     ("port", Unneeded, MEMBER),
     ("preferred-lifetime", Missing, IPV6),
@@ -183,14 +201,20 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     (
         "update-optimization",
         Unneeded,
-        "DNS is updated when a client starts up or changes its name.",
+        "Leasehold updates DNS whenever a client starts up or changes its name.",
     ),
-    ("update-static-leases", Unneeded, "Clients with a reserved address also get DNS updates."),
+    (
+        "update-static-leases",
+        Unneeded,
+        "Leasehold updates DNS for reserved addresses as well as \
+        dynamic ones.",
+    ),
     ("use-eui-64", Unneeded, IPV6),
     (
         "use-host-decl-names",
         Missing,
-        "Set `hostname` in the host file for the hosts that must be sent a host name.",
+        "Leasehold does not use the names of host declarations as host names. To send a host \
+         name to a client, set `hostname` in its entry in hosts.jsonl.",
     ),
     (
         "use-lease-addr-for-default-route",
@@ -205,8 +229,8 @@ const PERMITS: &[(&str, Weight, &str)] = &[
     (
         "declines",
         Missing,
-        "Leasehold accepts up to 4 declined addresses per client and 16 per subscriber line. \
-         Further declines are ignored.",
+        "Leasehold honors DHCPDECLINE for up to 4 addresses per client and 16 addresses per \
+         subscriber line, and ignores any further declines.",
     ),
     (
         "duplicates",
@@ -217,8 +241,8 @@ const PERMITS: &[(&str, Weight, &str)] = &[
     (
         "leasequery",
         Missing,
-        "Only listed requestors may send leasequeries. Add their addresses to `permitted` in \
-         `[leasequery]`.",
+        "Leasehold answers leasequeries only from authorized requestors. Add their addresses to \
+         the `permitted` list in `[leasequery]`.",
     ),
 ];
 
@@ -230,8 +254,8 @@ pub(super) fn statement(word: &str) -> (Weight, &'static str) {
         None if word.starts_with("ldap-") => (Missing, LDAP),
         None => (
             Missing,
-            "Leasehold has no equivalent for this statement. docs/reference/configuration.md \
-             lists all network.toml keys.",
+            "Leasehold has no equivalent for this statement. See docs/reference/configuration.md \
+             for the supported keys.",
         ),
     }
 }

@@ -101,8 +101,8 @@ impl Importer<'_> {
         let class = statement.name(1).and_then(|name| self.class_of.get(&name).copied());
         let class = class.filter(|at| self.classes[*at].compared().is_some());
         let (Some(position), Ok(value)) = (class, value) else {
-            let advice = "The parent class of this subclass has no `match`. Add a [[class]] for \
-                these clients.";
+            let advice = "This subclass cannot be imported, because its parent class has no \
+                `match` statement. Add a [[class]] for these clients.";
             self.report.missing(&statement.place, &statement.shown(), advice);
             return;
         };

@@ -83,9 +83,9 @@ impl Importer<'_> {
             }
             let keys = &draft.host.keys;
             if roams_by_mac && !has_one_link && keys.iter().all(|key| key.0 == KeyKind::ClientId) {
-                let advice = "On other links, dhcpd also matched this client by MAC address. If \
-                    another host has the client's MAC address, add this `client-id` to that host \
-                    in the host file.";
+                let advice = "When this client was on a link without its fixed address, dhcpd \
+                    also looked it up by MAC address. If hosts.jsonl has another reservation for \
+                    the client's MAC address, add this `client-id` to that reservation.";
                 self.report.changed(
                     &draft.host.place,
                     &format!("host {}", draft.host.name),
@@ -133,10 +133,10 @@ impl Importer<'_> {
         for (place, shown) in
             self.hosts_of_classes.iter().filter(|_| self.uses_known || refuses_unknown)
         {
-            let advice = "This class lists many clients, so they were imported as host \
-                reservations and now count as `known`. To exclude them, append `and not member \
-                \"CLASS\"` to each expression that uses `known`, where CLASS is the name of this \
-                class.";
+            let advice = "This class has so many members that they were imported as host \
+                reservations. As a result, they now count as `known` clients. To treat them as \
+                unknown, append `and not member \"CLASS\"` to each expression that uses `known`, \
+                replacing CLASS with the name of this class.";
             self.report.changed(place, shown, advice);
         }
         hosts
@@ -213,9 +213,9 @@ impl Importer<'_> {
             && steps.iter().any(|step| resolver.is_composed(&step.1.values))
             && resolver.composes_within_links()
         {
-            let advice = "This host sets only some sub-options of a vendor option. The remaining \
-                sub-options no longer vary by pool or subnet. Check the option's value in the \
-                host file.";
+            let advice = "This host overrides only some sub-options of a vendor option. The \
+                importer filled in the others with fixed values, so they no longer vary by pool \
+                or subnet. Check the option's value in hosts.jsonl.";
             self.report.changed(&host.place, &shown, advice);
         }
         let outer = blocks.steps(&of_lease);
@@ -232,9 +232,10 @@ impl Importer<'_> {
         let is_open =
             |verdict: &Condition| ![Condition::ALWAYS, Condition::NEVER].contains(verdict);
         if is_open(&denied) || is_open(&allowed) && exceptions.is_some() {
-            let advice = "This host is allowed to boot only under a condition, which could not \
-                be imported. Put the host in a [[class]]. Then add a second class with `ignore = \
-                true` that matches members of the first class whenever booting should be denied.";
+            let advice = "This host's conditional rule for allowing or denying booting could not \
+                be imported. To recreate it, assign the host to a [[class]]. Then add a second \
+                class with `ignore = true`, and make its `match` expression test for both \
+                membership in the first class and the deny condition.";
             self.report.missing(&host.place, &shown, advice);
         } else if let Some(exceptions) = exceptions.filter(|_| allowed == Condition::ALWAYS) {
             host.classes.insert(self.exception(&mut exceptions.may_boot, "may-boot", &host.place));
@@ -260,9 +261,9 @@ impl Importer<'_> {
                 parameters.options.insert(HOST_NAME, OptionSetting::NEVER);
             }
             (Some(sent), Some(name)) if sent.split('.').next() != name.split('.').next() => {
-                let advice = "Leasehold uses the same host name for both option 12 and DNS. The \
-                    name from option 12 was used. Change `hostname` in the host file if you \
-                    prefer the DDNS name.";
+                let advice = "This host has different names for option 12 and DDNS, but \
+                    Leasehold uses the same host name for both. The option 12 name was imported. \
+                    To use the DDNS name instead, change `hostname` in hosts.jsonl.";
                 self.report.changed(&host.place, &format!("ddns-hostname \"{name}\""), advice);
             }
             _ => {}

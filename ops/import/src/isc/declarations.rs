@@ -148,10 +148,11 @@ impl Importer<'_> {
         let first = around.network.as_ref().map(|(_, first)| *first).or(around.subnet);
         let subnets = first.map_or(&[][..], |first| &self.subnet_blocks[first..]);
         if subnets.iter().flat_map(|(_, pools)| pools).position(Option::is_none) > Some(0) {
-            let advice = "This range is declared outside any pool, but a dhcpd bug added it to \
-                an earlier `pool` (the one just before the link's first standalone range). The \
-                range is now open to all clients. If clients rely on that pool's settings, copy \
-                its [[subnet.pool]] section for this range.";
+            let advice = "This range is declared outside any pool, but because of a bug, dhcpd \
+                treated it as part of an earlier `pool` block. The range is now open to all \
+                clients and no longer has that pool's settings. To restore them, find the pool \
+                that precedes the first standalone range in this subnet or shared network, and \
+                copy its settings to a [[subnet.pool]] section for this range.";
             self.report.changed(&statement.place, &statement.shown(), advice);
         }
     }

@@ -83,7 +83,7 @@ impl Importer<'_> {
             is_used
         });
         if let Some((place, shown)) = updates.filter(|_| dns.zones.is_empty()) {
-            let advice = "No zone could be imported. Add a [[dns.zone]] for each zone and \
+            let advice = "No DNS zones could be imported. Add a [[dns.zone]] for each zone and \
                 specify its DNS server.";
             self.report.missing(&place, &shown, advice);
         }

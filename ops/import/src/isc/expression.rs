@@ -457,7 +457,8 @@ impl Data {
                 let parse = |text: Vec<u8>| from_ascii(&text, *radix, separator).map(Data::Text);
                 let values: Option<Vec<_>> = octets()?.into_iter().map(parse).collect();
                 inner.among(&values.ok_or_else(|| {
-                    "`binary-to-ascii` can never produce the string that it is compared with."
+                    "This comparison can never match, because `binary-to-ascii` cannot produce \
+                     the specified string."
                         .to_owned()
                 })?)
             }
@@ -481,7 +482,7 @@ impl Data {
     fn matches(&self, pattern: &Data, any_case: bool) -> Answer<Condition> {
         let no_patterns = || {
             "Leasehold expressions do not support regular expressions. Use `starts-with`, \
-             `ends-with`, `contains` or a list."
+             `ends-with` or `contains`, or compare the field with a list of values."
                 .to_owned()
         };
         let (Data::Part(part), Data::Text(pattern)) = (self, pattern) else {

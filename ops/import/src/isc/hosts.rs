@@ -104,7 +104,7 @@ impl Importer<'_> {
         for name in names.filter_map(Token::name) {
             let addresses = self.addresses(&name);
             if addresses.is_empty() {
-                let advice = "Cannot resolve this name. Enter the address in the host file.";
+                let advice = "Cannot resolve this name. Enter the address in hosts.jsonl.";
                 self.report.missing(&part.place, &part.shown(), advice);
                 self.sources.has_asked = false;
             }

@@ -33,8 +33,8 @@ pub(super) fn read(
     let octets = read_text(sources, path).map_err(unreadable)?;
     let mut reader = StatementReader::new(path, &octets);
     let (mut file, mut is_big_endian, mut is_first) = (LeaseFile::default(), false, true);
-    let unread =
-        "This lease cannot be read. Its client will be assigned an address when it renews.";
+    let unread = "This lease cannot be read and was skipped. The client will be assigned an \
+        address when it renews.";
     loop {
         let statement = match reader.next() {
             Ok(Some(statement)) => statement,

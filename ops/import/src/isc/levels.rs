@@ -13,8 +13,9 @@ use crate::parameters::Parameters;
 use crate::report::{FileLine, ImportReport};
 use std::collections::{BTreeMap, BTreeSet};
 
-const TOO_MANY_CASES: &str = "This option has too many client-dependent values to import. Set \
-    the complete value in each [[class]] that needs it.";
+const TOO_MANY_CASES: &str = "This option could not be imported, because it has too many \
+    different values for different clients. Set the complete value in each [[class]] that needs \
+    it.";
 
 /// What all levels are resolved with.
 pub(super) struct Resolver<'i> {
@@ -70,10 +71,11 @@ impl<'i> Resolver<'i> {
     ) -> Vec<Guarded<'i>> {
         let chain = self.blocks.chain(outer);
         if chain.iter().any(|at| self.is_partial(*at) && !self.blocks.0[*at].steps.is_empty()) {
-            let advice = "dhcpd gave these clients the options of the enclosing subnet or pool, \
-                even if their address was in another subnet or pool on that link. They now \
-                receive the options of the subnet and pool that contain their address. Set any \
-                other options that they need in the class or host reservation.";
+            let advice = "This class or host is declared inside a subnet or pool. In dhcpd, its \
+                clients inherited that block's options even if their address came from another \
+                subnet or pool. They now receive the options of the subnet and pool that contain \
+                their address. Set any other options that they need in the class or host \
+                reservation.";
             report.changed(place, shown, advice);
         }
         let around =

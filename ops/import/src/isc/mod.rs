@@ -235,9 +235,9 @@ impl<'s> Importer<'s> {
         let longest = self.all_steps().filter_map(|step| step.values.parameters.lease.max);
         let lowest = longest.fold(MAX_SECONDS, u32::min);
         for (place, _) in self.minimums.iter().filter(|(_, seconds)| *seconds > lowest) {
-            let advice = "For some clients, the maximum lease time may be below this minimum. In \
-                that case, the maximum now takes precedence. Raise `max` if those clients need \
-                longer leases.";
+            let advice = "This minimum lease time may exceed the maximum lease time for some \
+                clients. In that case, dhcpd used the minimum, but Leasehold uses the maximum. \
+                Raise `max` if those clients need longer leases.";
             self.report.changed(place, "min-lease-time", advice);
         }
     }
@@ -273,8 +273,8 @@ impl<'s> Importer<'s> {
                 self.report.unneeded(
                     &place,
                     &shown,
-                    "No `vendor-option-space` or `encapsulate` refers to this option space, so it \
-                     was never sent.",
+                    "dhcpd never sent the options in this option space, because no \
+                     `vendor-option-space` or `encapsulate` statement refers to it.",
                 );
             }
         }

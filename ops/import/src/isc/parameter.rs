@@ -135,7 +135,8 @@ impl Importer<'_> {
     ) -> Result<(), String> {
         match &statement.word(0)[..] {
             "ddns-update-style" if statement.word(1) == "none" => {
-                let advice = "Without a `[dns]` section, no DNS updates are sent.";
+                let advice = "DDNS is disabled by default. Leasehold sends DNS updates only if \
+                    network.toml has a `[dns]` section.";
                 self.report.unneeded(&statement.place, &statement.shown(), advice);
             }
             "ddns-update-style" => {
@@ -201,7 +202,12 @@ impl Importer<'_> {
     }
 
     fn as_usual(&mut self, statement: &Statement<'_>) {
-        self.report.unneeded(&statement.place, &statement.shown(), "This is the default.");
+        self.report.unneeded(
+            &statement.place,
+            &statement.shown(),
+            "This is already the default \
+            behavior in Leasehold.",
+        );
     }
 
     fn option(
@@ -212,7 +218,7 @@ impl Importer<'_> {
     ) -> Result<(), String> {
         if statement.word(1) == "space" {
             self.names.define_space(statement);
-            let advice = "Option spaces need no declaration.";
+            let advice = "Leasehold does not require option spaces to be declared.";
             self.report.unneeded(&statement.place, &statement.shown(), advice);
             return Ok(());
         }
@@ -225,7 +231,12 @@ impl Importer<'_> {
             return Ok(());
         }
         let name = statement.name(1).unwrap_or_default();
-        let unknown = || format!("Unknown option `{name}`. Set it by its code in `options`.");
+        let unknown = || {
+            format!(
+                "Unknown option `{name}`. Set it by its numeric code in \
+            `options`."
+            )
+        };
         let known = self.names.find(&name).ok_or_else(unknown)?;
         let octets = self.option_value(&known, statement.tokens.get(2..).unwrap_or_default())?;
         match &known.space[..] {
@@ -342,11 +353,11 @@ fn client_rules(
 ) -> Result<&mut crate::parameters::Parameters, String> {
     match level.has_subnets() {
         true => Ok(&mut scope.parameters),
-        false => Err(
-            "This setting is not available for pools, classes, hosts or conditions. To apply it \
-             to the whole subnet, set it in the subnet's `clients` section."
-                .into(),
-        ),
+        false => {
+            Err("This setting cannot be applied to an individual pool, class, host or conditional \
+             block. To apply it to the whole subnet, set it in the subnet's `clients` section."
+                .into())
+        }
     }
 }
 

@@ -411,7 +411,7 @@ fn what_cannot_be_read_is_said_with_its_place() {
     check("}", "dhcpd.conf:1: found `}` without a matching `{`");
     check("a { b }", "dhcpd.conf:1: a `;` is missing before this `}`");
     check(&"a {".repeat(100), "dhcpd.conf:1: blocks are nested more than 64 levels deep");
-    check("include \"dhcpd.conf\";", "dhcpd.conf: too many includes");
+    check("include \"dhcpd.conf\";", "dhcpd.conf: the included files exceed a limit");
     let missing = import("include \"other.conf\";").expect("the rest counts");
     assert_eq!(missing.report.count(Weight::Missing), 1);
 }

@@ -2,17 +2,19 @@
 
 use crate::report::Weight::{self, Changed, Missing, Unneeded};
 
-const MEMBER: &str = "Addresses and interfaces are set per server: see `[dhcp]` in member.toml.";
+const MEMBER: &str = "Addresses and interfaces are configured per server, in the `[dhcp]` \
+    section of member.toml.";
 const STORAGE: &str = "Leasehold stores its state in the data directory (`data_dir` in \
     member.toml) and replicates it to the other servers.";
-const HOSTS: &str = "Hosts in a database are not imported. Export them to a CSV file with the \
-    same columns as the host file, and use `leasehold host import`.";
-const CONTROL: &str = "The admin API replaces the control channel. Create a token for each program with `leasehold \
-     token new`.";
+const HOSTS: &str = "Reservations stored in a database are not imported. Export them to a CSV \
+    file whose columns match the fields in hosts.jsonl, and load it with `leasehold host import`.";
+const CONTROL: &str = "The admin API replaces the control channel. Create a token for each API \
+    client with `leasehold token new`.";
 const TUNING: &str = "Leasehold handles this automatically, so the setting is not needed.";
 const LOG: &str = "Logging is configured in the `[log]` section of member.toml.";
 const OVER_IPV6: &str = "DHCPv4 over DHCPv6 (RFC 7341) is not supported.";
-const CACHE: &str = "Leasehold stores every renewal efficiently, and needs no lease cache.";
+const CACHE: &str = "Leasehold does not need lease caching, because it stores renewals \
+    efficiently.";
 const COMMENT: &str =
     "Only comments on shared networks, subnets, classes and reservations are carried over.";
 const ORDER: &str = "Hosts are matched by client identifier, hardware address, circuit-id, \
@@ -22,7 +24,12 @@ const UPDATES: &str = "Leasehold sends DNS updates directly, without a separate 
 
 /// Keys at any level.
 const KEYS: &[(&str, Weight, &str)] = &[
-    ("hostname-char-set", Unneeded, "Characters that are invalid in DNS names are replaced."),
+    (
+        "hostname-char-set",
+        Unneeded,
+        "Leasehold automatically replaces characters that are \
+        invalid in DNS names.",
+    ),
     (
         "hostname-char-replacement",
         Changed,
@@ -55,7 +62,8 @@ const KEYS: &[(&str, Weight, &str)] = &[
     (
         "config-control",
         Missing,
-        "The configuration in the database is not imported. Add it to network.toml.",
+        "Settings stored in Kea's configuration database are not imported. Add them to \
+         network.toml.",
     ),
     ("control-socket", Unneeded, CONTROL),
     ("control-sockets", Unneeded, CONTROL),
@@ -71,7 +79,7 @@ const KEYS: &[(&str, Weight, &str)] = &[
     ("host-reservation-identifiers", Changed, ORDER),
     ("hosts-database", Missing, HOSTS),
     ("hosts-databases", Missing, HOSTS),
-    ("id", Unneeded, "Subnets are identified by their prefixes."),
+    ("id", Unneeded, "Subnet IDs are not needed, because Leasehold identifies subnets by prefix."),
     (
         "interface",
         Unneeded,
@@ -95,10 +103,24 @@ const KEYS: &[(&str, Weight, &str)] = &[
         "This option definition cannot be parsed. Add an [[option_definition]] manually.",
     ),
     ("parked-packet-limit", Unneeded, TUNING),
-    ("pool-id", Unneeded, "Pools are identified by their ranges."),
-    ("reservations-out-of-pool", Unneeded, "A reserved address may be inside or outside a pool."),
+    (
+        "pool-id",
+        Unneeded,
+        "Pool IDs are not needed, because Leasehold identifies pools by \
+        address range.",
+    ),
+    (
+        "reservations-out-of-pool",
+        Unneeded,
+        "Leasehold allows reserved addresses both inside and \
+        outside pools.",
+    ),
     ("sanity-checks", Unneeded, TUNING),
-    ("server-id", Unneeded, "Only a DHCPv6 server has a DUID."),
+    (
+        "server-id",
+        Unneeded,
+        "This setting is not needed, because DHCPv4 servers do not use a DUID.",
+    ),
     (
         "relay-supplied-options",
         Changed,
@@ -122,24 +144,55 @@ const KEYS: &[(&str, Weight, &str)] = &[
 ];
 
 const DATABASE: &str =
-    "Leasehold needs no external database. All data is replicated within the cluster.";
-const RULES: &str =
-    "Add a [[class]] with a `match` expression instead (see docs/reference/classes.md).";
+    "Leasehold does not need an external database. All data is replicated within the cluster.";
+const RULES: &str = "To set options conditionally, add a [[class]] with a `match` expression (see \
+     docs/reference/classes.md).";
 
 /// Hook libraries by a part of their file names.
 const HOOKS: &[(&str, Weight, &str)] = &[
     (
         "libdhcp_ha",
         Unneeded,
-        "Every Leasehold server stores all leases and takes over if another server fails. Join \
-         the second server with `leasehold cluster token` and `leasehold cluster join`.",
+        "Every Leasehold server stores all leases and takes over if another server fails. Add \
+         the second server to the cluster with `leasehold cluster token` and `leasehold cluster \
+         join`.",
     ),
-    ("libdhcp_lease_cmds", Unneeded, "Use `leasehold lease` and `/v1/leases`."),
-    ("libdhcp_host_cmds", Unneeded, "Use `leasehold host` and `/v1/hosts`."),
-    ("libdhcp_stat_cmds", Unneeded, "Use `/v1/subnets` and `/metrics`."),
-    ("libdhcp_subnet_cmds", Unneeded, "Use `leasehold config apply` and `/v1/config`."),
-    ("libdhcp_class_cmds", Unneeded, "Use `leasehold config apply` and `/v1/config`."),
-    ("libdhcp_cb_cmds", Unneeded, "Use `leasehold config apply` and `/v1/config`."),
+    (
+        "libdhcp_lease_cmds",
+        Unneeded,
+        "To manage leases, use `leasehold lease` or the \
+        `/v1/leases` API endpoint.",
+    ),
+    (
+        "libdhcp_host_cmds",
+        Unneeded,
+        "To manage reservations, use `leasehold host` or the \
+        `/v1/hosts` API endpoint.",
+    ),
+    (
+        "libdhcp_stat_cmds",
+        Unneeded,
+        "Lease statistics are available at `/v1/subnets` and \
+        `/metrics`.",
+    ),
+    (
+        "libdhcp_subnet_cmds",
+        Unneeded,
+        "To change the configuration at run time, use `leasehold \
+        config apply` or the `/v1/config` API endpoint.",
+    ),
+    (
+        "libdhcp_class_cmds",
+        Unneeded,
+        "To change the configuration at run time, use `leasehold \
+        config apply` or the `/v1/config` API endpoint.",
+    ),
+    (
+        "libdhcp_cb_cmds",
+        Unneeded,
+        "To change the configuration at run time, use `leasehold \
+        config apply` or the `/v1/config` API endpoint.",
+    ),
     (
         "libdhcp_legal_log",
         Unneeded,
@@ -147,32 +200,58 @@ const HOOKS: &[(&str, Weight, &str)] = &[
          is set by `keep` in `[history]`.",
     ),
     ("libdhcp_flex_option", Missing, RULES),
-    ("libdhcp_run_script", Missing, "Use `leasehold lease watch`, `/v1/events` or a `[[hook]]`."),
+    (
+        "libdhcp_run_script",
+        Missing,
+        "Leasehold does not run scripts. To act on lease events, use \
+        `leasehold lease watch`, the `/v1/events` API endpoint or a webhook (`[[hook]]`).",
+    ),
     (
         "libdhcp_user_chk",
         Missing,
-        "Add these clients to the host file, and assign them to classes or mark them as `blocked`.",
+        "Add the clients in this hook library's user registry to hosts.jsonl, where you can \
+         assign them to classes or mark them as `blocked`.",
     ),
-    ("libdhcp_radius", Missing, "RADIUS is not supported. Add the clients to the host file."),
+    (
+        "libdhcp_radius",
+        Missing,
+        "RADIUS is not supported. Add a reservation to hosts.jsonl for \
+        each client that is defined in RADIUS.",
+    ),
     ("libdhcp_host_cache", Unneeded, DATABASE),
     ("libdhcp_mysql", Unneeded, DATABASE),
     ("libdhcp_pgsql", Unneeded, DATABASE),
     ("libdhcp_perfmon", Unneeded, "Metrics are available at `/metrics`."),
-    ("libdhcp_rbac", Unneeded, "API tokens have roles: see `leasehold token new`."),
+    (
+        "libdhcp_rbac",
+        Unneeded,
+        "Role-based access control is built in. Choose a role when you \
+        create an API token with `leasehold token new`.",
+    ),
     (
         "libdhcp_ddns_tuning",
         Missing,
-        "DNS names are taken from the client's request or its host reservation. Set `hostname` \
-         in the host file.",
+        "Leasehold takes DNS names from the client's request or its host reservation. To \
+         override a client's name, set `hostname` in hosts.jsonl.",
     ),
-    ("libddns_gss_tsig", Missing, "GSS-TSIG is not supported. Create a TSIG key for these zones."),
+    (
+        "libddns_gss_tsig",
+        Missing,
+        "GSS-TSIG is not supported. Use a standard TSIG key for DNS \
+        updates instead.",
+    ),
     (
         "libdhcp_limits",
         Missing,
         "To limit the number of leases, set `addresses` in a [[class]]. To limit request rates, \
          set `rates` in a subnet's `clients` section.",
     ),
-    ("libdhcp_ping_check", Missing, "Set `ping_check` in `[clients]`."),
+    (
+        "libdhcp_ping_check",
+        Missing,
+        "To ping addresses before offering them, set `ping_check` in \
+        `[clients]`.",
+    ),
 ];
 
 /// Returns the weight and the advice for a key.
@@ -180,8 +259,8 @@ pub(super) fn key(key: &str) -> (Weight, &'static str) {
     let own = KEYS.iter().find(|(known, ..)| *known == key);
     let unknown = (
         Missing,
-        "network.toml has no equivalent for this key. docs/reference/configuration.md lists \
-             all keys.",
+        "network.toml has no equivalent for this key. See docs/reference/configuration.md for \
+         the supported keys.",
     );
     own.map_or(unknown, |(_, weight, advice)| (*weight, advice))
 }
@@ -191,8 +270,8 @@ pub(super) fn hook(library: &str) -> (Weight, &'static str) {
     let own = HOOKS.iter().find(|(known, ..)| library.contains(known));
     let unknown = (
         Missing,
-        "This hook library has no equivalent. Use `/v1/events` or a `[[hook]]` to follow lease \
-         events.",
+        "Leasehold has no equivalent for this hook library. To receive lease events, use the \
+         `/v1/events` API endpoint or a webhook (`[[hook]]`).",
     );
     own.map_or(unknown, |(_, weight, advice)| (*weight, advice))
 }

@@ -121,9 +121,10 @@ impl Importer<'_> {
             late.extend(is_late.then_some(&class.name[..]));
         }
         for (place, name) in self.guards.iter().filter(|(_, name)| late.contains(&name[..])) {
-            let advice = "Kea chose the subnet before it looked up the host, so a host's \
-                membership in this class did not affect subnet selection. In Leasehold it does. \
-                Remove the class from any host that should not be affected.";
+            let advice = "In Kea, assigning a host to this class did not affect subnet \
+                selection, because the subnet was selected first. In Leasehold, the class can \
+                change which subnet the host uses. If you do not want that, remove the host from \
+                the class.";
             self.report.changed(place, &format!("\"client-class\": {name:?}"), advice);
         }
         let positions: BTreeMap<&str, (usize, Turn)> = classes
@@ -135,9 +136,9 @@ impl Importer<'_> {
             let found = names.iter().filter_map(|name| positions.get(&name[..]));
             if !found.filter(|(_, turn)| matches!(turn, Turn::Requested | Turn::OfHost)).is_sorted()
             {
-                let advice = "If two of these classes set the same option or parameter, \
-                    precedence now follows their order in network.toml, not their order in this \
-                    list.";
+                let advice = "If two of these classes set the same option or parameter, their \
+                    order in network.toml now determines which one takes precedence. Their order \
+                    in this list no longer matters.";
                 self.report.changed(place, &names.join(", "), advice);
             }
         }
@@ -161,7 +162,7 @@ impl Importer<'_> {
         read.unwrap_or_else(|reason| {
             let advice = format!(
                 "{reason} Write the `match` expression for this [[class]] manually. Until you \
-                 do, the class is empty."
+                 do, the class matches no clients."
             );
             self.report.missing(&node.place, &format!("{name}: {text}"), advice);
             Condition::Nobody

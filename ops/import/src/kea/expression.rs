@@ -177,7 +177,8 @@ impl<'t> ExpressionReader<'t> {
             let is_first_text = self.is_ipv6 && (self.takes(".data[0]") || self.takes(".data"));
             if is_first_text && self.takes("[") {
                 return Err(
-                    "Only the first data item in a vendor class option can be matched by position."
+                    "Expressions can access only the first data item (index 0) of a vendor class \
+                     option."
                         .to_owned(),
                 );
             }
@@ -324,9 +325,11 @@ impl<'t> ExpressionReader<'t> {
 
     fn inner_option(&mut self) -> Answer<Option<u8>> {
         match self.takes(".option[") {
-            true => {
-                self.index()?.parse().map(Some).map_err(|_| "Specify sub-options by code.".into())
-            }
+            true => self.index()?.parse().map(Some).map_err(|_| {
+                "Sub-options in an expression must \
+                    be specified by numeric code."
+                    .into()
+            }),
             false => Ok(None),
         }
     }

@@ -25,9 +25,10 @@ impl Importer<'_> {
         let Some(host) = self.host(section, prefix) else { return };
         let shown = format!("the reservation {}", host.name);
         if is_divided.is_some() && !host.classes.is_empty() {
-            let advice = "In a shared network, Kea applied a host's classes after choosing the \
-                address, with the lowest precedence. In Leasehold, the host's classes also \
-                affect pool selection and membership in other classes.";
+            let advice = "In a shared network, Kea applied a reservation's classes only after \
+                choosing the address, and gave them the lowest precedence. Leasehold applies \
+                these classes earlier, so they also affect pool selection and membership in \
+                other classes.";
             self.report.changed(&host.place, &shown, advice);
         }
         if is_divided == Some(true) && host.addresses.is_empty() {
@@ -49,17 +50,17 @@ impl Importer<'_> {
         let shown = format!("the reservation {}", host.name);
         let (subnets, own) = (&self.network.subnets, &self.global_hosts_in);
         if !host.addresses.is_empty() && subnets.len() > 1 {
-            let advice = "This host gets its reserved address only on the link that the address \
-                belongs to. Elsewhere it gets an address from a pool, whereas Kea before 2.4 \
-                assigned the reserved address on every link.";
+            let advice = "This host receives its reserved address only on the link that the \
+                address belongs to. On other links, it receives a dynamic address. Kea versions \
+                before 2.4 assigned the reserved address on every link.";
             self.report.changed(&host.place, &shown, advice);
         }
         if own.len() == subnets.len() {
             return self.hosts.push(host);
         }
         if own.len() > COPIES_MAX || subnets.iter().any(|subnet| subnet.network.is_some()) {
-            let advice = "This reservation now applies in all subnets, including those without \
-                `reservations-global`. To restrict it, set `subnet` in the host file.";
+            let advice = "This reservation now applies in all subnets, including those where \
+                `reservations-global` was disabled. To restrict it, set `subnet` in hosts.jsonl.";
             self.report.changed(&host.place, &shown, advice);
             return self.hosts.push(host);
         }
@@ -89,9 +90,9 @@ impl Importer<'_> {
             let suffix = host.subnet.and_then(|prefix| subnets.get(&prefix)).unwrap_or(&global);
             name.make_ascii_lowercase();
             if host.subnet.is_none() && !is_uniform && !name.ends_with('.') {
-                let advice = "Kea appended each subnet's own domain suffix to this host name. \
-                    The name now always uses the global suffix. If you need different suffixes, \
-                    create one reservation per subnet.";
+                let advice = "Kea appended the domain suffix of the client's subnet to this host \
+                    name. Leasehold uses the global suffix instead. If you need different \
+                    suffixes, create one reservation per subnet.";
                 self.report.changed(&host.place, name, advice);
             }
             qualify(name, suffix.as_deref());
@@ -121,9 +122,9 @@ impl Importer<'_> {
             if let Some(host) =
                 host.filter(|it| (has_both || has_client_id) && reported.insert(&it.place))
             {
-                let advice = "A client that matches several reservations is now matched by \
-                    client identifier first, then by hardware address, then by subscriber line. \
-                    Remove any reservation that should not apply.";
+                let advice = "If a client matches several reservations, Leasehold prefers a \
+                    match by client identifier, then by MAC address, then by option 82. Remove \
+                    any reservation that should not apply.";
                 self.report.changed(&host.place, &format!("the reservation {}", host.name), advice);
             }
         }
@@ -192,9 +193,9 @@ impl Importer<'_> {
         let room = subnet.filter(|subnet| subnet.reservations.len() < EXPRESSION_RESERVATIONS_MAX);
         let address = host.addresses.first().copied();
         let (Some(expression), Some(subnet), Some(address)) = (expression, room, address) else {
-            let advice = "This host has no supported identifier. Add it with a hardware address or client \
-                 identifier, using `leasehold host add`. For other identifiers, add a \
-                 [[subnet.reservation]] with `match`.";
+            let advice = "This host has no supported identifier. Use `leasehold host add` to add \
+                it by MAC address or client identifier. To identify it in another way, add a \
+                [[subnet.reservation]] with a `match` expression.";
             self.report.missing(&host.place, "a reservation", advice);
             return;
         };

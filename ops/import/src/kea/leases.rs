@@ -85,8 +85,8 @@ fn records(
                 unmodified copy of Kea's lease file, not one saved from a spreadsheet.";
             report.missing(&place(), line, advice);
         } else {
-            let advice = "This record cannot be read. Its client will be assigned an address \
-                when it renews.";
+            let advice = "This record cannot be read and was skipped. The client will be \
+                assigned an address when it renews.";
             report.missing(&place(), line, advice);
         }
     }

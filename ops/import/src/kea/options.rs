@@ -129,8 +129,9 @@ impl Importer<'_> {
                     options.insert(*code, OptionSetting { data, sending });
                 }
                 _ => {
-                    let advice =
-                        "No option encapsulates this option space. Set its options in `options`.";
+                    let advice = "This option space is not encapsulated by any option, so its \
+                        options were not imported. If clients need them, add them to `options` \
+                        in network.toml.";
                     self.report.missing(&section.place, &format!("options of {space}"), advice);
                 }
             }
@@ -165,7 +166,7 @@ impl Importer<'_> {
         option.finish(&mut self.report);
         let fault = |advice: String| (format!("{shown}: {data}"), advice);
         let Some(code) = code.or_else(|| self.names.by_name(&space, name)) else {
-            let advice = "Unknown option. Set it by its code in `options`.";
+            let advice = "Unknown option. Set it by its numeric code in `options`.";
             return Err(fault(advice.to_owned()));
         };
         if let Some(advice) = written_by_server(code).filter(|_| space == DHCP4) {

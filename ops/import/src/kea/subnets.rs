@@ -43,9 +43,9 @@ impl Importer<'_> {
             ignores_hosts |= self.subnet(subnet, &inherited, Some(&outer));
         }
         for host in self.hosts[first_host..].iter().filter(|_| ignores_hosts) {
-            let advice = "Kea ignored this reservation whenever it initially selected another \
-                subnet in the shared network that had `reservations-in-subnet` disabled. The \
-                reservation now always applies. Remove it if that is not what you want.";
+            let advice = "Kea sometimes ignored this reservation, because another subnet in the \
+                shared network has `reservations-in-subnet` disabled. The reservation now always \
+                applies. Remove it if that is not what you want.";
             self.report.changed(&host.place, &format!("the reservation {}", host.name), advice);
         }
         section.finish(&mut self.report);
@@ -78,7 +78,8 @@ impl Importer<'_> {
         let own_required = required(&mut section);
         if is_divided && !own_required.is_empty() {
             let advice = "This subnet's required classes now apply to the entire shared network. \
-                To limit their options to this subnet, move the options into a [[subnet.when]].";
+                To limit their options to this subnet, move the options into a [[subnet.when]] \
+                section.";
             self.report.changed(&place, &shown, advice);
         }
         let of_network = outer.into_iter().flat_map(|outer| outer.required.iter().cloned());
@@ -101,9 +102,9 @@ impl Importer<'_> {
         let has_hosts =
             own.uses_global_hosts || !(own.ignores_own_hosts || reservations.is_empty());
         if is_divided && !levels.is_empty() && (has_hosts || relays.is_empty()) {
-            let advice = "This subnet's client class now restricts only access to its pools. \
-                Reserved addresses are assigned regardless of class. Other clients outside the \
-                class get addresses from the rest of the shared network.";
+            let advice = "This subnet's client class now restricts only access to its pools. A \
+                client outside the class still receives its reserved address, if it has one. \
+                Otherwise, it is served from another subnet in the shared network.";
             self.report.changed(&place, &shown, advice);
         } else if has_hosts {
             self.generated.ignore(link.and(admitted(&levels).not()), &place);
@@ -153,16 +154,16 @@ impl Importer<'_> {
         };
         let own = self.parameters(&mut section, inherited, Level::Link).parameters;
         if !own.clients.is_empty() {
-            let advice = "Client settings are not available for pools. Set them in the subnet's \
-                `clients` section.";
+            let advice = "Some of this pool's settings can only be set for a whole subnet. Set \
+                them in the subnet's `clients` section.";
             self.report.missing(&place, &format!("pool {written}"), advice);
         }
         let mut levels = levels.to_vec();
         levels.extend(guards(&mut section));
         let classes = self.generated.for_pool(admitted(&levels), &place);
         if !required(&mut section).is_empty() {
-            let advice = "A class cannot be limited to a pool. Put its condition and options in a \
-                 [[subnet.pool.when]].";
+            let advice = "Required classes cannot be attached to a pool. Copy each class's \
+                expression and options into a [[subnet.pool.when]] section.";
             self.report.missing(&place, &format!("required classes for pool {written}"), advice);
         }
         section.finish(&mut self.report);

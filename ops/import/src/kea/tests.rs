@@ -61,7 +61,7 @@ fn an_office_moves_in() {
             "classes = [\"unknown-clients\"]",
             "match = \"option.client-identifier starts-with 0xff and option.client-identifier[5..] = 0x0102030405\"",
             "servers = [\"192.0.2.53:5353\"]",
-            "Client identifiers are ignored where `ignore_client_id` is set.",
+            "is ignored in subnets that set `ignore_client_id`.",
             "!NOT CARRIED OVER",
         ],
     );
@@ -266,7 +266,7 @@ fn what_cannot_stand_in_one_configuration_is_reported() {
             "This reserved address is outside the host's subnet.",
             "{\"name\":\"00:16:3e:00:00:02\",\"subnet\":\"11.0.0.0/8\",\"mac\":[\"00:16:3e:00:00:02\"]}",
             "kea.conf:3: subnet 10.1.0.0/16",
-            "This relay agent also belongs to subnet 10.0.0.0/8.",
+            "This relay agent is also listed for subnet 10.0.0.0/8.",
             "kea.conf:4: relay 10.0.0.1",
             "prefix = \"11.0.0.0/8\"\n\n",
         ],
@@ -350,7 +350,7 @@ fn what_cannot_be_read_is_said_with_its_place() {
     check("{} {}", "kea.conf:1: unexpected text after the last `}`");
     check("{ \"a\": \"b }", "kea.conf:1: unterminated string");
     check("{ /* }", "kea.conf:1: unterminated comment");
-    check("<?include \"kea.conf\"?>", "kea.conf: too many includes");
+    check("<?include \"kea.conf\"?>", "kea.conf: the included files exceed a limit");
     check(&"[".repeat(100), "kea.conf:1: values are nested more than 64 levels deep");
 }
 

@@ -115,8 +115,9 @@ pub(super) fn check_leases(
             } else if overlapping(&reserved, *lease).next().is_some() {
                 "This address or prefix overlaps an earlier reservation. Correct one of them."
             } else if !seen.insert(around) {
-                "Reservations apply only to a client's first IA of each type. Add this address \
-                 or prefix to its pool's `exclude` list for as long as it is in use."
+                "This additional address or prefix was not reserved, because a reservation \
+                 applies only to a client's first IA_NA and first IA_PD. To keep it from being \
+                 assigned to another client, add it to the pool's `exclude` list."
             } else {
                 *subnet = around.map(|at| subnets[at].prefix).or(*subnet);
                 return reserved.insert(*lease, ()).is_none();
@@ -205,8 +206,9 @@ fn absorb(ipv4: &mut Host, mut ipv6: Host, report: &mut ImportReport) {
     match ipv6.ipv6.as_deref_mut().filter(|own| own.own_subnet().is_some()) {
         Some(own) if ipv4.subnet.is_none() => {
             own.is_of_one_link = false;
-            let advice = "This host has no IPv4 subnet, so its IPv6 prefix and settings now apply on all \
-                 links. To restrict them, set `subnet` and `ipv6.subnet` in the host file.";
+            let advice = "This reservation is not limited to an IPv4 subnet, so its IPv6 prefix \
+                and settings now apply on all links. To restrict them, set `subnet` and \
+                `ipv6.subnet` in hosts.jsonl.";
             report.changed(&ipv6.place, &format!("host {}", ipv4.name), advice);
         }
         Some(_) => {}
@@ -232,18 +234,18 @@ fn reserve(
     let link = |subnet: &Subnet6| subnet.network.clone().ok_or(subnet.prefix);
     let Some(subnet) = subnet.filter(|it| seen.insert((host.keys.first().cloned(), link(it))))
     else {
-        let advice = "This host either has the same identifier as another host or must be tied \
-            to a subnet. Merge the duplicate hosts in the host file, or add a \
-            [[subnet6.reservation]] to the correct subnet.";
+        let advice = "This host could not be imported. If another host has the same identifier, \
+            merge the two in hosts.jsonl. Otherwise, its identifier is valid only within a \
+            subnet, so add a [[subnet6.reservation]] to that subnet.";
         return report.missing(&host.place, &shown, advice);
     };
     let len = own.leases.len();
     own.leases.retain(|lease| !lease.is_address() || subnet.prefix.covers(lease));
     let has_more = own.leases.len() < len || own.valid.is_some();
     if has_more || host.keys.len() > 1 || !host.classes.is_empty() || host.blocked {
-        let advice = "This host was imported as a [[subnet6.reservation]], which supports only \
-            one identifier and one address, and cannot set a lifetime or classes. Add a \
-            [[class]] or another reservation for the remaining settings.";
+        let advice = "This host was imported as a [[subnet6.reservation]], which holds only one \
+            identifier and one address. Add a reservation for each additional identifier or \
+            address. If the host had its own lifetime or classes, define a [[class]] for it.";
         report.missing(&host.place, &shown, advice);
     }
     subnet.reservations.push(host);

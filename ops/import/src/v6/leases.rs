@@ -52,11 +52,11 @@ pub(super) fn retain_running(leases: &mut Leases6, now: i64, report: &mut Import
             LeaseKind::Temporary => TEMPORARY,
             LeaseKind::Prefix if !PrefixPool::LENGTHS.contains(&prefix.len) => LENGTHS,
             LeaseKind::Prefix if lease.duid().is_none() => {
-                "This prefix is not delegated to any client. If it is in use, add it to its \
-                 pool's `exclude` list."
+                "The lease file does not identify a client for this prefix. If the prefix is in \
+                 use, add it to the pool's `exclude` list."
             }
             _ if overlapping(leases, prefix).next().is_some() => {
-                "This lease overlaps a newer one. Restart its client, so that it obtains a new \
+                "This lease overlaps a newer one. Restart the client so that it obtains a new \
                  lease."
             }
             _ => {
@@ -73,8 +73,8 @@ pub(crate) fn leave_out(leases: &mut Leases6, now: i64, report: &mut ImportRepor
     let running = std::mem::take(leases).into_values().filter(|it| it.common.runs_at(now));
     let places: Vec<FileLine> = running.map(|lease| lease.place).collect();
     if let Some(first) = places.iter().min() {
-        let advice = "IPv6 leases cannot be imported without the DHCPv6 configuration. Also pass \
-            kea-dhcp6.conf, or the dhcpd configuration file with `-6`.";
+        let advice = "IPv6 leases cannot be imported without the DHCPv6 configuration. For Kea, \
+            also pass kea-dhcp6.conf. For dhcpd, pass the DHCPv6 configuration file with `-6`.";
         report.missing(first, &format!("{} IPv6 leases", places.len()), advice);
     }
     places.len()

@@ -31,8 +31,8 @@ const OLD_NAMES: &[(&str, u16)] = &[
     ("v6-captive-portal", 103),
 ];
 
-const NOT_CONFIGURABLE: &str = "This option cannot be configured in this form. docs/reference/options.md lists the supported \
-     options.";
+const NOT_CONFIGURABLE: &str = "This option cannot be set directly. See \
+    docs/reference/options.md for the supported options.";
 
 /// Returns the option with this name in another server.
 pub(crate) fn option_code(name: &str) -> Option<u16> {
@@ -51,7 +51,10 @@ pub(crate) fn protocol_advice(option: OptionCode) -> Option<&'static str> {
         OptionCode::RAPID_COMMIT => "Set `rapid_commit = true` in `[clients6]`.",
         OptionCode::RECONFIGURE_ACCEPT => "Set `reconfigure = true` in `[clients6]`.",
         OptionCode::ADDR_REG_ENABLE => "Set `address_registration = true` in `[clients6]`.",
-        OptionCode::PREFIX_EXCLUDE => "Set `link_subnet` in the [[prefix_pool]].",
+        OptionCode::PREFIX_EXCLUDE => {
+            "To send the Prefix Exclude option, set `link_subnet` in \
+            the [[prefix_pool]] section."
+        }
         _ => NOT_CONFIGURABLE,
     })
 }
@@ -104,11 +107,12 @@ impl Options6 {
         match enterprise {
             None if is_refused => Err(NOT_CONFIGURABLE.to_owned()),
             None if has_no_form && sending != Sending::Never => Err(format!(
-                "This is not a valid value for `{option}`. Set a valid one in `options6`."
+                "This is not a valid value for `{option}`. Set the correct value in `options6`."
             )),
             Some(_) if sending == Sending::Never || octets.is_empty() => {
-                Err("An individual vendor sub-option cannot be empty or suppressed. Set \
-                     `vendor-opts` to exactly the sub-options that these clients need."
+                Err("Leasehold cannot suppress an individual vendor sub-option or send it with \
+                    an empty value. In `vendor-opts`, list only the sub-options that these \
+                    clients need."
                     .to_owned())
             }
             _ => {

@@ -50,8 +50,8 @@ impl Parameters6 {
         let valid = old.clamp(1, SECONDS_MAX);
         if valid != old {
             let advice = format!(
-                "This valid lifetime was changed to {}. Set `valid` if clients need a different \
-                 one.",
+                "This valid lifetime is outside the supported range and was changed to {}. To \
+                 use a different lifetime, set the `valid` key in network.toml.",
                 display_duration(valid.into())
             );
             report.changed(place, &format!("a lifetime of {old} s"), advice);

@@ -33,8 +33,9 @@ pub(super) fn collect(subnets: &mut [Subnet6], report: &mut ImportReport) -> Vec
             match rival.map(|(_, position)| *position) {
                 Some(same) if shape(&kept[same].0) == shape(&pool) => uses.push((at, same)),
                 Some(_) => {
-                    let advice = "This pool overlaps another one, which is not allowed. List the \
-                        other pool in this subnet's `prefix_pools` instead.";
+                    let advice = "This prefix pool overlaps another prefix pool, which is not \
+                        allowed. To share the other pool, add its name to this subnet's \
+                        `prefix_pools` list.";
                     report.missing(&pool.place, &pool.text(), advice);
                 }
                 None => {

@@ -96,9 +96,10 @@ impl Network6 {
         }
         let advice = if of_prefixes.iter_mut().fold(false, |is_new, it| it.exclude(lease) | is_new)
         {
-            "This lease is in a pool that delegates a different prefix length. Its client will \
-             get a new prefix when it renews. The old prefix was added to `exclude`: apply this \
-             network.toml, and remove that entry when the lease has expired."
+            "The length of this delegated prefix does not match its pool, so the client will \
+             receive a new prefix when it renews. To keep the old prefix from being reused, the \
+             importer added it to the pool's `exclude` list. Apply the generated network.toml, \
+             and remove the exclusion after the lease expires."
         } else {
             "This lease is not in any pool or reservation, so its client will get a different \
              address or prefix. To keep the lease, add a pool or a reservation to the old \
@@ -114,14 +115,15 @@ impl Network6 {
             .retain(|duid| server_wire::v6::duid::is_valid(duid) && seen.insert(duid.clone()));
         if self.server_duids.is_empty() {
             let advice = "The old server's DUID was not found, so clients will get no reply \
-                until they rebind. For Kea, copy kea-dhcp6-serverid next to the lease file or \
-                configuration file and import again. For dhcpd, import again with `--leases \
-                dhcpd6.leases`.";
+                until they rebind. For Kea, copy kea-dhcp6-serverid into the same directory as \
+                the lease file or configuration file, and import again. For dhcpd, import again \
+                with `--leases dhcpd6.leases`.";
             report.missing(&self.place, "server DUID", advice);
         } else if self.server_duids.len() < lease_files_len {
-            let advice = "There are more lease files than server DUIDs. If another server has \
-                its own DUID, add it to `former_server_duids`; otherwise, that server's clients \
-                will get no reply until they rebind. Kea stores the DUID in kea-dhcp6-serverid.";
+            let advice = "The importer found more lease files than server DUIDs, so an old \
+                server's DUID may be missing. Add any missing DUID to `former_server_duids`; \
+                otherwise, that server's clients will get no reply until they rebind. Kea stores \
+                its DUID in the kea-dhcp6-serverid file.";
             report.changed(&self.place, "server DUIDs", advice);
         }
     }
@@ -168,8 +170,8 @@ impl Network6 {
                 if other != at && (network.is_none() || *network != subnets[other].network) {
                     let advice = format!(
                         "This relay address or Interface-Id is also mapped to subnet {}. Put \
-                         both subnets in the same shared network (`network`) if they are on the \
-                         same link.",
+                         both subnets in the same shared network (using the `network` key) if \
+                         they are on the same link.",
                         subnets[other].prefix
                     );
                     report.missing(&subnets[at].place, &shown, advice);
@@ -190,7 +192,8 @@ impl Network6 {
             class.condition = vendor::rewrite(&class.condition, vendor::by_enterprise);
             if !is_for_ipv6(&class.condition) {
                 let advice = "Leasehold expressions do not support this field for DHCPv6. Write \
-                    the class's `match` expression manually. Until you do, the class is empty.";
+                    the class's `match` expression manually. Until you do, the class matches no \
+                    clients.";
                 report.missing(&class.place, &class.name, advice);
                 class.condition = Condition::Nobody;
             }
@@ -284,8 +287,9 @@ impl Subnet6 {
                 leased.map(|(it, _)| Prefix6::new(it.address, 64)).collect();
             parts.extend(parts.is_empty().then_some(Prefix6::new(range.first, 64)));
             if range.enclosing_prefix().len < 64 {
-                let advice = "An address pool must be inside one /64. This pool was reduced to \
-                    the /64s that have leases, or to the first /64 if there are no leases.";
+                let advice = "An address pool must fit inside one /64. Only the /64s that \
+                    contain leases were imported from this pool. If the pool had no leases, only \
+                    its first /64 was imported.";
                 report.changed(&pool.place, &pool.text(), advice);
             }
             let ranges = parts.iter().filter_map(|part| part.range().intersection(&range));

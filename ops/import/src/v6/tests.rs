@@ -147,7 +147,7 @@ fn pools_are_cut_divided_and_shared() {
             "exclude = [\"2001:db8:2::/64\"]",
             "prefix = \"2001:db8:a2::/47\"",
             "instead.\n  6:4: 2001:db8:a2::/56",
-            "This valid lifetime was changed to",
+            "valid lifetime is outside the supported range",
         ],
     );
 }
@@ -255,7 +255,7 @@ fn the_prefix_of_a_line_is_reserved_on_the_link_around_its_host() {
     ];
     check(import(host, ""), &reserved);
     check(import("range6 2001:db8:2::/96;", host), &reserved);
-    check(import("", host), &["must be tied to a subnet", "!ge-1"]);
+    check(import("", host), &["valid only within a subnet", "!ge-1"]);
 }
 
 #[test]
@@ -272,8 +272,8 @@ fn conditions_about_vendors_compare_the_octets_of_their_options() {
         ("substring(vendor-class[*].data,1,2) == 'XE'", r#"[7..] starts-with "XE""#),
         ("member('VENDOR_CLASS_ab')", "option6.vendor-class[4..] starts-with 0x00026162"),
         ("relay6[0].linkaddr == 2001:db8::1", "link-address = 2001:db8::1"),
-        ("vendor[4491].option[2].exists", "the class is empty"),
-        ("vendor-class[9].data[1] == 'ab'", "Only the first data item"),
+        ("vendor[4491].option[2].exists", "the class matches no clients"),
+        ("vendor-class[9].data[1] == 'ab'", "only the first data item"),
         ("pkt6.msgtype == 5", "do not support `pkt6.msgtype`"),
     ] {
         let config =
@@ -397,7 +397,7 @@ fn options_of_the_protocol_get_advice_that_fits() {
     for (name, data, advice) in [
         ("unicast", "2001:db8::1", "Remove the option from the old server"),
         ("reconf-accept", "", "`reconfigure = true`"),
-        ("elapsed-time", "7", "cannot be configured"),
+        ("elapsed-time", "7", "cannot be set directly"),
     ] {
         let option = serde_json::json!({"Dhcp6": {"option-data": [{"name": name, "data": data}]}});
         let statement = format!("option dhcp6.{name} {data};");
@@ -414,9 +414,9 @@ fn a_host_keeps_its_valid_lifetime() {
         dhcpd(None, &format!("subnet6 fd00::/64 {{ }} group {{ {of_group} {host} }}"), ["", ""])
     };
     let (valid, preferred) = ("default-lease-time 7200;", "preferred-lifetime 3600;");
-    check(import(valid, preferred), &[r#""ipv6":{"lease":"2h"}"#, "!half as long", "!--lease6"]);
-    check(import(valid, "default-lease-time 600;"), &[r#"{"lease":"10m"}"#, "half as long"]);
-    check(import("", "default-lease-time -1;"), &[r#"{"lease":"#, "half as long"]);
+    check(import(valid, preferred), &[r#""ipv6":{"lease":"2h"}"#, "!half the valid", "!--lease6"]);
+    check(import(valid, "default-lease-time 600;"), &[r#"{"lease":"10m"}"#, "half the valid"]);
+    check(import("", "default-lease-time -1;"), &[r#"{"lease":"#, "half the valid"]);
     check(import("", preferred), &[r#"!"lease":"#, "--lease6"]);
     check(import(valid, "fixed-address6 fd00::7;"), &[r#""lease":"2h","subnet":"fd00::/64""#]);
 }

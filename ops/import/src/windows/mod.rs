@@ -52,7 +52,8 @@ pub(crate) fn import(
                 report.missing(
                     &own.place,
                     "IPv6",
-                    "IPv6 is not imported from Windows. Add a [[subnet6]] for each scope.",
+                    "DHCPv6 settings are not imported from Windows. Add a [[subnet6]] for each \
+                     scope.",
                 );
             }
             server.children.extend(own.children.into_iter().filter(|_| is_config));
@@ -141,8 +142,9 @@ impl Importer<'_> {
                 advice,
             );
         }
-        let advice = "Windows updates DNS with Kerberos, which Leasehold does not support. Domain members \
-             register their own names. For other clients, see docs/operate/dns.md.";
+        let advice = "Windows uses Kerberos (GSS-TSIG) for DNS updates, but Leasehold does not \
+            support it. Domain-joined computers register their own DNS names. For other clients, \
+            see docs/operate/dns.md.";
         self.report.changed(&server.place, "client DNS names", advice);
     }
 

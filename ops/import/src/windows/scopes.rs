@@ -68,7 +68,10 @@ impl Importer<'_> {
                     active.push((policy, clients));
                 }
                 Err(reason) => {
-                    let advice = format!("This policy was left out: {reason}. Add a [[class]].");
+                    let advice = format!(
+                        "This policy was left out: {reason}. Recreate the \
+                        policy as a [[class]]."
+                    );
                     self.report.missing(&policy.place, &shown, advice);
                 }
             }
@@ -96,9 +99,10 @@ impl Importer<'_> {
         }
         for step in server.steps.iter().filter(|step| step.condition != Condition::ALWAYS) {
             if step.parameters.beside(&subnet.parameters) != step.parameters {
-                let advice = "This option is also set in a scope, and the scope's value now \
-                    overrides the server-level policy or class. To give the policy or class \
-                    precedence, move its [[when]] section into that subnet.";
+                let advice = "This option is set both in a scope and in a server-level policy or \
+                    class. The scope's value now takes precedence. To reverse that, move the \
+                    [[when]] section for the policy or class into the scope's subnet in \
+                    network.toml.";
                 self.report.changed(
                     &step.place,
                     &format!("an option in scope {}", subnet.prefix),

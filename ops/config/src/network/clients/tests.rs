@@ -186,7 +186,8 @@ fn bad_rules_are_refused_with_line_key_and_reason() {
     );
     check(
         "[[subnet]]\nprefix = \"10.0.0.0/24\"\nvpn = \"0x0102\"",
-        &["n.toml:3: subnet[0].vpn: `0x0102` is not a VPN-ID; a VPN-ID must be seven octets long"],
+        &["n.toml:3: subnet[0].vpn: `0x0102` is not a valid VPN-ID; a VPN-ID must be seven \
+             octets long"],
     );
     check(
         "[[subnet]]\nprefix = \"10.0.0.0/24\"\nnetwork = \"a\"\nvpn = \"red\"\n\
@@ -336,7 +337,7 @@ fn an_option_says_when_it_is_sent() {
         "[options]\nrouters = { send = \"always\" }\nfoo = { send = \"never\" }",
         &[
             "n.toml:2: options.routers.value: missing; specify the value as text, or in hexadecimal with a \"0x\" prefix",
-            "n.toml:3: options.foo.code: missing; specify the option code, 1 to 254",
+            "n.toml:3: options.foo.code: missing; specify the option code (1 to 254)",
         ],
     );
     check(
@@ -357,7 +358,8 @@ fn bad_definitions_are_refused_with_line_key_and_reason() {
     let defined = |rest: &str| format!("[[option_definition]]\nname = \"a\"\ncode = {rest}");
     check(
         &defined("3\nformat = \"text\""),
-        &["n.toml:1: option_definition[0]: option 3 is predefined as routers; use that name"],
+        &["n.toml:1: option_definition[0]: option 3 is predefined as routers; use that name \
+             instead of defining the option"],
     );
     check(
         &defined("300\nformat = \"ipv4\""),
@@ -371,13 +373,15 @@ fn bad_definitions_are_refused_with_line_key_and_reason() {
         &defined(
             "1\nformat = \"u8\"\nvendor = true\n[options]\nvendor-specific-information = { a = 7, 1 = 8 }",
         ),
-        &["n.toml:7: options.vendor-specific-information.a: sub-option 1 is set twice; remove one"],
+        &["n.toml:7: options.vendor-specific-information.a: sub-option 1 is set twice; remove \
+             the duplicate"],
     );
     check(
         "[options]\nvendor-specific-information = { acs-url = \"x\" }\n\
          vi-vendor-specific = { cable = { 1 = \"x\" } }",
         &[
-            "n.toml:2: options.vendor-specific-information.acs-url: unknown sub-option; use its code, or add an [[option_definition]] for acs-url",
+            "n.toml:2: options.vendor-specific-information.acs-url: unknown sub-option; use its \
+             numeric code, or add an [[option_definition]] for acs-url",
             "n.toml:2: options.vendor-specific-information: must not be empty",
             "n.toml:3: options.vi-vendor-specific.cable: `cable` is not an enterprise number; use a value such as 4491",
             "n.toml:3: options.vi-vendor-specific: must not be empty",
@@ -385,8 +389,7 @@ fn bad_definitions_are_refused_with_line_key_and_reason() {
     );
     check(
         "[[vendor_class]]\nidentifier = \"a\"\n[[vendor_class]]\nidentifier = \"a\"",
-        &[
-            "n.toml:3: vendor_class[1]: a class for this identifier already exists; merge the two classes",
-        ],
+        &["n.toml:3: vendor_class[1]: a vendor class with this identifier already exists; \
+             merge the two classes"],
     );
 }

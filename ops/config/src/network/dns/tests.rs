@@ -141,7 +141,7 @@ fn what_is_wrong_is_said_and_never_a_secret() {
         "[[dns.zone]]\nname = \"z\"\nservers = [\"ns\"]\n[[dns.zone]]\nname = \"Z.\"\nservers = [\"::1\"]\n",
         &[
             "dns.zone[0].servers[0]: `ns` is not an address; use a value such as \"192.0.2.53\" or \"192.0.2.53:53\"",
-            "dns.zone[1]: this is the same zone as dns.zone[0]; merge them",
+            "dns.zone[1]: this is the same zone as dns.zone[0]; merge the two entries",
         ],
     );
     let zone = |rest: &str| format!("[[dns.zone]]\nname = \"10.in-addr.arpa\"\n{rest}\n");
@@ -155,9 +155,11 @@ fn what_is_wrong_is_said_and_never_a_secret() {
         ]
         .concat(),
         &[
-            "dns.zone[2]: this zone on 1.2.3.4:53 is also used by dns.zone[1], which is in another VPN; give each VPN its own DNS server, or its own TSIG key and DNS view",
-            "dns.zone[4]: this is the same zone as dns.zone[0]; merge them",
-            "dns.zone[4].vpn: `` is not a VPN name; use 1 to 254 ASCII characters",
+            "dns.zone[2]: this zone on 1.2.3.4:53 is also used by dns.zone[1], which is in \
+             another VPN; use a separate DNS server for each VPN, or use separate DNS views with \
+             different TSIG keys",
+            "dns.zone[4]: this is the same zone as dns.zone[0]; merge the two entries",
+            "dns.zone[4].vpn: `` is not a valid VPN name; use 1 to 254 ASCII characters",
         ],
     );
     for name in ["1.2.3.4.in-addr.arpa", "010.in-addr.arpa"] {
@@ -176,9 +178,8 @@ fn what_is_wrong_is_said_and_never_a_secret() {
     );
     check(
         "[clients.dns]\nreplacement = \"_\"\n",
-        &[
-            "clients.dns.replacement: `_` is not a valid replacement; use \"-\", or \"\" to drop invalid characters",
-        ],
+        &["clients.dns.replacement: `_` is not a valid replacement; use \"-\" to replace \
+             invalid characters, or \"\" to drop them"],
     );
     check(
         "[clients.dns]\ngenerated = \"Dhcp\"\nttl_min = \"2m\"\nttl_max = \"1m\"\n",
@@ -195,7 +196,7 @@ fn a_file_that_is_shown_has_no_secret_in_it() {
     assert!(!clear.contains("c2VjcmV0") && !clear.contains("b3RoZXI="), "{clear}");
     assert!(clear.contains("secret = \"…\"") && clear.contains("hmac-sha512"));
     let error = network("n.toml", &clear).expect_err("the secrets are not in it").to_string();
-    assert!(error.contains("dns.key[0].secret: this placeholder refers to"), "{error}");
+    assert!(error.contains("dns.key[0].secret: this value is a placeholder"), "{error}");
     let both =
         format!("{DNS}\n[[leasequery.secret]]\nid = 1\nprotocol = \"token\"\nsecret = \"x7\"\n");
     let clear = without_secrets(&both);

@@ -166,8 +166,10 @@ fn limits_and_dialects_are_checked() {
     check(
         "permitted_options = [\"colour\", 255]",
         &[
-            "2 permitted_options: `colour` is not an option; use its name or its code (1 to 254)",
-            "2 permitted_options: `255` is not an option; use its name or its code (1 to 254)",
+            "2 permitted_options: `colour` is not a known DHCP option; use an option name or a \
+             code from 1 to 254",
+            "2 permitted_options: `255` is not a known DHCP option; use an option name or a code \
+             from 1 to 254",
         ],
     );
     check(
@@ -195,9 +197,10 @@ fn requestors_and_secrets_are_checked_and_no_secret_is_repeated() {
         "dialects = [\"rfc\"]\n[[leasequery.requestor]]\nprefix = \"10.0.0.0/8\"\n\
          dialect = \"draft\"\nqueries = [\"name\"]\nsecret_ids = [5]\ncertificate_name = \"\"",
         &[
-            "5 requestor[0].dialect: this dialect is not listed in leasequery.dialects; add it there or remove it here",
-            "6 requestor[0].queries[0]: `name` is not a query type; use one of ip, mac, client_id, \
-             remote_id, relay_id, all, active",
+            "5 requestor[0].dialect: this leasequery dialect is not enabled; add it to \
+             `leasequery.dialects`, or remove this key",
+            "6 requestor[0].queries[0]: `name` is not a valid query type; use one of ip, mac, \
+             client_id, remote_id, relay_id, all, active",
             "7 requestor[0].secret_ids[0]: there is no [[leasequery.secret]] with id = 5",
             "8 requestor[0].certificate_name: must not be empty; remove this key to accept any certificate name",
         ],
@@ -213,12 +216,14 @@ fn requestors_and_secrets_are_checked_and_no_secret_is_repeated() {
     let secret = "[[leasequery.secret]]\nid = 1\nprotocol = \"token\"\nsecret = \"a\"\n";
     check(
         &format!("{secret}{secret}"),
-        &["6 secret[1]: secret ID 1 is already used by leasequery.secret[0]; remove one"],
+        &["6 secret[1]: secret ID 1 is already used by leasequery.secret[0]; remove one of the \
+             two secrets"],
     );
     check(
         "[[leasequery.secret]]\nid = 1\nprotocol = \"md5\"\nsecret = \"0xhush\"\n",
         &[
-            "4 secret[0].protocol: `md5` is not a protocol; use \"token\" or \"delayed\"",
+            "4 secret[0].protocol: `md5` is not a supported authentication protocol; use \
+             \"token\" or \"delayed\"",
             "5 secret[0].secret: the secret is empty or is not valid hexadecimal; use text, or \"0x\" followed by an even number of hex digits",
         ],
     );
@@ -242,9 +247,9 @@ fn numbers_that_are_taken_are_refused_unless_forced() {
     );
     refused(
         "lease_query = 10",
-        &[
-            "3 numbers.lease_query: message type 10 is also DHCPLEASEQUERY in RFC 4388; choose another number, or set dialect = \"draft\" in [[leasequery.requestor]] for each requestor that uses the draft protocol",
-        ],
+        &["3 numbers.lease_query: message type 10 is also DHCPLEASEQUERY in RFC 4388; choose \
+             another number, or set dialect = \"draft\" in [[leasequery.requestor]] for each \
+             requestor that uses the pre-RFC leasequery protocol"],
         false,
     );
     refused(

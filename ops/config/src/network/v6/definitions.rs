@@ -59,7 +59,7 @@ impl Definitions6 {
     fn add(&mut self, item: &ConfigValue<'_>) -> Option<()> {
         let mut section = item.section()?;
         let name = take_name(&mut section);
-        let number = section.need("code", "specify the option code, 1 to 65535");
+        let number = section.need("code", "specify the option code (1 to 65535)");
         let form =
             section.need("format", "specify the value format, such as \"text\" or \"addresses\"");
         let enterprise = section.take("enterprise").and_then(|it| it.integer(0..=u32::MAX.into()));
@@ -67,7 +67,11 @@ impl Definitions6 {
         section.finish();
         let (name, code, format) = (name?, code(&number?)?, form?.parse(format)?);
         if enterprise.is_none() && code.definition().is_some() {
-            item.fail(format!("option {} is predefined as {code}; use that name", code.0));
+            item.fail(format!(
+                "option {} is predefined as {code}; use that name instead of \
+                defining the option",
+                code.0
+            ));
         } else if enterprise.is_none() && OptionCode::by_name(&name).is_some() {
             item.fail(format!("another option is already named {name}; choose a different name"));
         } else if self.0.insert((enterprise, name.clone()), (code, format)).is_some() {

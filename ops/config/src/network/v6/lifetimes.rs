@@ -38,8 +38,9 @@ impl LifetimeKeys {
             renew.or(rebind).filter(|_| misordered(active.renew, active.rebind).is_some())
         {
             item.fail(
-                "renew must be less than rebind, and if rebind is a duration, renew must also be \
-                 a duration; the defaults are 0.5 and 0.8",
+                "renew must be less than rebind (by default, 0.5 and 0.8 times the preferred \
+                 lifetime); if `rebind` is a duration rather than a fraction, `renew` must also \
+                 be a duration",
             );
         }
         keys

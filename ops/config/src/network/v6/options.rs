@@ -84,8 +84,8 @@ fn by_name(
             _ => item.suggestion(name, names),
         };
         item.fail(format!(
-            "unknown DHCPv6 option; {suggestion}use {name} = {{ code = N, value = \"0x…\" }} if \
-             you know its code"
+            "unknown DHCPv6 option; {suggestion}to set an option by its numeric code, use {name} \
+             = {{ code = N, value = \"0x…\" }}"
         ));
         return None;
     };
@@ -103,7 +103,7 @@ fn in_long_form(
     let named = known.option(name);
     let number = match named {
         Some(_) => section.take("code"),
-        None => section.need("code", "specify the option code, 1 to 65535"),
+        None => section.need("code", "specify the option code (1 to 65535)"),
     };
     let sending = section.take("send").and_then(|item| item.parse(sending)).unwrap_or_default();
     let content = (sending != Sending::Never).then(|| {
@@ -172,13 +172,14 @@ fn enterprise(number: &str, table: &ConfigValue<'_>, known: &Definitions6) -> Op
             }
             (None, Err(_)) => {
                 item.fail(format!(
-                    "unknown sub-option; use its code, or add an [[option_definition6]] for {name}"
+                    "unknown sub-option; use its numeric code, or add an [[option_definition6]] \
+                     for {name}"
                 ));
                 continue;
             }
         };
         if encode_one(format, name, &item).and_then(|data| found.insert(code.0, data)).is_some() {
-            item.fail(format!("sub-option {} is set twice; remove one", code.0));
+            item.fail(format!("sub-option {} is set twice; remove the duplicate", code.0));
         }
     }
     let mut data = enterprise.to_be_bytes().to_vec();
@@ -196,7 +197,10 @@ fn refuse_set_by_server(code: OptionCode, item: &ConfigValue<'_>) -> Option<()> 
         OptionCode::PREFERENCE => "set `preference` in [clients6] instead",
         OptionCode::RAPID_COMMIT => "set `rapid_commit` in [clients6] instead",
         OptionCode::CLIENT_FQDN => "set `hostname` in a reservation instead",
-        OptionCode::PREFIX_EXCLUDE => "set `link_subnet` in a prefix pool instead",
+        OptionCode::PREFIX_EXCLUDE => {
+            "to exclude a /64 from each delegated prefix, set \
+            `link_subnet` in the prefix pool instead"
+        }
         _ if code.is_configurable() => return Some(()),
         _ => "the server handles this option automatically, so remove it from the configuration",
     };

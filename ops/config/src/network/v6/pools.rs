@@ -45,8 +45,8 @@ fn range(text: &str) -> Result<Range6, String> {
     match link.contains(range.last) {
         true => Ok(range),
         false => Err(format!(
-            "{range} is not inside one /64; use a range such as \"{link}\", or a [[prefix_pool]] \
-             to delegate prefixes"
+            "{range} is not inside one /64; use a range such as \"{link}\" (to delegate \
+             prefixes, add a [[prefix_pool]] instead)"
         )),
     }
 }

@@ -90,7 +90,7 @@ impl<'a> PrefixPools<'a> {
                     "{name} is in a different VPN from this subnet; use the same VPN for both"
                 ));
             } else if !seen.insert(position) {
-                item.fail(format!("{name} is listed twice; remove one"));
+                item.fail(format!("{name} is listed twice; remove the duplicate"));
             }
             position
         };
@@ -108,7 +108,7 @@ impl<'a> PrefixPools<'a> {
             let mut links = on_link(settings, pool.vpn.number(), pool.prefix);
             if let Some(link) = links.find(|link| pool.overlaps(link.range())) {
                 item.fail(format!(
-                    "this pool would delegate {link}, which is the prefix of a subnet; add \
+                    "this pool would delegate {link}, which is already used by a subnet; add \
                      exclude = [\"{link}\"]"
                 ));
             }
@@ -125,7 +125,10 @@ impl<'a> PrefixPools<'a> {
 fn whole_pool(text: &str) -> Result<Prefix6, String> {
     match value::routable_prefix6(text)? {
         prefix if prefix.len <= *PrefixPool::LENGTHS.end() => Ok(prefix),
-        prefix => Err(format!("{prefix} is too small; the longest delegated prefix is a /64")),
+        prefix => Err(format!(
+            "{prefix} is too small; the smallest prefix that can be delegated \
+            is a /64"
+        )),
     }
 }
 
@@ -152,8 +155,8 @@ fn delegated_ranges(pool: Prefix6, length: u8, excluded: &Placed<'_, Range6>) ->
 fn subnet_number(item: &ConfigValue<'_>, length: u8) -> Option<u64> {
     if length == 64 {
         item.fail(
-            "this setting would exclude the client's entire /64; remove it, or delegate a \
-             shorter prefix",
+            "cannot exclude a /64 when the delegated prefix is itself a /64; remove this key, or \
+             delegate a shorter prefix such as a /56",
         );
         return None;
     }

@@ -25,7 +25,7 @@ pub(super) fn read(item: &ConfigValue<'_>, known: &Definitions6) -> Option<Reser
     if keys.len() != 1 {
         item.fail(format!(
             "the reservation has {} client identifiers; specify exactly one of mac, duid, \
-             circuit-id, remote-id, subscriber-id, relay-id",
+             circuit-id, remote-id, subscriber-id or relay-id",
             keys.len()
         ));
     }
@@ -71,8 +71,8 @@ pub fn obstacle(settings: &Settings6, vpn: VpnNumber, lease: Prefix6) -> Option<
     if let Some(pool) = pools.find(|pool| pool.length != lease.len && pool.overlaps(lease.range()))
     {
         return Some(format!(
-            "{lease} overlaps the prefix pool {}, which delegates /{} prefixes; exclude it from \
-             that pool",
+            "{lease} overlaps the prefix pool {}, which delegates /{} prefixes; add the reserved \
+             prefix to that pool's `exclude` list",
             pool.name, pool.length
         ));
     }

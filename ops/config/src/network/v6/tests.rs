@@ -177,7 +177,7 @@ fn mistakes_of_subnets_are_named() {
     check("lease = { preferred = '2h', valid = '1h' }", "exceeds the valid lifetime");
     check("lease.valid = 'infinite'", "is too long");
     check("lease.renew = 0.9", "renew must be less than rebind");
-    check("clients.hold = '1d'", "add identify_by");
+    check("clients.hold = '1d'", "set `identify_by`");
     check("clients.identify_by = 'line'", "\"subscriber-id\" or \"interface-id\"");
     check(
         &format!("relays = ['2001:db8:2::1']\n{OTHER}"),
@@ -239,7 +239,7 @@ fn reservations_never_overlap() {
 fn a_class_is_for_ipv4_unless_it_says_otherwise() {
     let class = |keys: &str| format!("[[class]]\nname = 'c'\n{keys}\n");
     refused(&class("match = 'exists duid'"), "family = \"ipv6\"");
-    refused(&class("options6.sol-max-rt = 60"), "family = \"all\"");
+    refused(&class("options6.sol-max-rt = 60"), "`family` to \"all\"");
     refused(&class("family = 'ipv6'\nmatch = 'not exists option.60'"), "only in DHCPv4");
     refused(&class("family = 'ipv6'\naddresses = 5"), "only to DHCPv4");
     refused(&class("prefixes = 5"), "only to DHCPv6");

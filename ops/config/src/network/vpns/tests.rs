@@ -58,9 +58,8 @@ fn what_can_not_be_told_apart_is_refused() {
              prefix = \"10.0.0.0/24\"\n[[dns.zone]]\nname = \"z\"\nservers = [\"::1\"]\n\
              vpn = \"{other}\"\n"
         ),
-        &[
-            "n.toml:10: dns.zone[0].vpn: VPNs customer-722382 and customer-539599 (in network[0].vpn) have the same hash (6ebb41c2); rename one of them",
-        ],
+        &["n.toml:10: dns.zone[0].vpn: the names of VPNs customer-722382 and customer-539599 \
+             (in network[0].vpn) cause an internal hash collision (6ebb41c2); rename one of them"],
     );
     let red = "[[subnet]]\nvpn = \"red\"\nprefix =";
     check(
@@ -96,7 +95,8 @@ fn what_can_not_be_told_apart_is_refused() {
     read(&format!("{pings}{red} \"10.0.0.0/8\"\nclients = {{ ping_check = \"0s\" }}\n"));
     check(
         "[clients]\nvpn_option = [\"red\", \"rde\"]\n[[subnet]]\nprefix = \"10.0.0.0/8\"\nvpn = \"red\"",
-        &["n.toml:2: clients.vpn_option[1]: no subnet is in VPN rde; set `vpn` in a subnet"],
+        &["n.toml:2: clients.vpn_option[1]: no subnet is in VPN rde; correct the name, or \
+             assign a subnet to this VPN with the `vpn` key"],
     );
 }
 
@@ -147,14 +147,24 @@ fn an_address_is_read_as_it_is_shown() {
         assert_eq!(vpn_address(text).expect_err(text), expected);
     };
     check("ten", "`ten` is not an IPv4 address");
-    check("10.0.0.1%", "`10.0.0.1%` does not end in a VPN number");
-    check("10.0.0.1%+0000001", "`10.0.0.1%+0000001` does not end in a VPN number");
+    check(
+        "10.0.0.1%",
+        "`10.0.0.1%` has an invalid VPN suffix; expected eight hexadecimal digits after `%`",
+    );
+    check(
+        "10.0.0.1%+0000001",
+        "`10.0.0.1%+0000001` has an invalid VPN suffix; expected eight hexadecimal digits after \
+         `%`",
+    );
 }
 
 #[test]
 fn an_unknown_vpn_is_none() {
     for text in ["blue", "0x01", "é", "%94c17bd"] {
         let unknown = number_of_vpn(&globals(), text).expect_err(text);
-        assert_eq!(unknown.to_string(), format!("VPN {text} in this or any former configuration"));
+        assert_eq!(
+            unknown.to_string(),
+            format!("VPN {text} in the current configuration or any earlier one")
+        );
     }
 }

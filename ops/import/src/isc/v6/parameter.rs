@@ -32,8 +32,9 @@ const IPV4_ONLY: [&str; 15] = [
     "vendor-option-space",
 ];
 const NO_EFFECT: &str = "This setting has no effect on DHCPv6 clients.";
-const ONLY_IN_POOLS: &str = "`dhcpd -6` ignores this statement, because it denies clients only \
-    inside a `pool6`. To deny these clients in Leasehold, set `known_only` or block the host.";
+const ONLY_IN_POOLS: &str = "This statement had no effect, because `dhcpd -6` can deny clients \
+    only inside a `pool6` block. To deny unknown clients in Leasehold, set `known_only`. To deny \
+    a specific client, mark its reservation as `blocked`.";
 
 impl Importer<'_> {
     /// Imports a statement. Those that both families share go to [`Importer::set`].
@@ -43,59 +44,60 @@ impl Importer<'_> {
         scope: &mut Values,
         level: Level,
     ) -> Result<(), String> {
-        let (weight, advice) = match [0, 1, 2]
-            .map(|at| statement.word(at))
-            .each_ref()
-            .map(|it| &it[..])
-        {
-            ["preferred-lifetime", ..] => {
-                scope.ipv6.get_or_insert_default().preferred = Some(seconds(statement)?);
-                return Ok(());
-            }
-            ["option", _, "code"] => {
-                self.names.define(statement)?;
-                (
-                    Unneeded,
-                    "This definition is not needed, because the imported configuration \
+        let (weight, advice) =
+            match [0, 1, 2].map(|at| statement.word(at)).each_ref().map(|it| &it[..]) {
+                ["preferred-lifetime", ..] => {
+                    scope.ipv6.get_or_insert_default().preferred = Some(seconds(statement)?);
+                    return Ok(());
+                }
+                ["option", _, "code"] => {
+                    self.names.define(statement)?;
+                    (
+                        Unneeded,
+                        "This definition is not needed, because the imported configuration \
                          refers to the option by its numeric code.",
-                )
-            }
-            ["option", "space" | "dhcp-renewal-time" | "dhcp-rebinding-time", _] => {
-                return self.set(statement, scope, level);
-            }
-            ["option", "dhcp6.rapid-commit", _] => {
-                return client(scope, level, "rapid_commit", true.into());
-            }
-            ["option", name, _] if name.contains('.') => {
-                return self.option6(statement, scope, level);
-            }
-            ["option", ..] | [_, "bootp", _] => (Unneeded, NO_EFFECT),
-            [word, ..] if IPV4_ONLY.contains(&word) => (Unneeded, NO_EFFECT),
-            ["allow" | "deny" | "ignore", "booting" | "unknown-clients" | "unknown", _]
-            | ["boot-unknown-clients", ..] => (Unneeded, ONLY_IN_POOLS),
-            ["dhcpv6-set-tee-times", ..] => {
-                (Unneeded, "Leasehold includes T1 and T2 in every reply.")
-            }
-            [
-                "dhcpv6-lease-file-name"
-                | "dhcpv6-pid-file-name"
-                | "local-address6"
-                | "bind-local-address6"
-                | "ddns-local-address6",
-                ..,
-            ] => (Unneeded, "File paths and local addresses are set per server: see member.toml."),
-            ["limit-addrs-per-ia" | "limit-prefs-per-ia" | "prefix-length-mode", ..] => (
-                Changed,
-                "Leasehold assigns one lease per IA, and chooses the prefix length that best \
+                    )
+                }
+                ["option", "space" | "dhcp-renewal-time" | "dhcp-rebinding-time", _] => {
+                    return self.set(statement, scope, level);
+                }
+                ["option", "dhcp6.rapid-commit", _] => {
+                    return client(scope, level, "rapid_commit", true.into());
+                }
+                ["option", name, _] if name.contains('.') => {
+                    return self.option6(statement, scope, level);
+                }
+                ["option", ..] | [_, "bootp", _] => (Unneeded, NO_EFFECT),
+                [word, ..] if IPV4_ONLY.contains(&word) => (Unneeded, NO_EFFECT),
+                ["allow" | "deny" | "ignore", "booting" | "unknown-clients" | "unknown", _]
+                | ["boot-unknown-clients", ..] => (Unneeded, ONLY_IN_POOLS),
+                ["dhcpv6-set-tee-times", ..] => {
+                    (Unneeded, "Leasehold includes T1 and T2 in every reply.")
+                }
+                [
+                    "dhcpv6-lease-file-name"
+                    | "dhcpv6-pid-file-name"
+                    | "local-address6"
+                    | "bind-local-address6"
+                    | "ddns-local-address6",
+                    ..,
+                ] => (
+                    Unneeded,
+                    "File paths and local addresses are configured separately for each \
+                server in member.toml.",
+                ),
+                ["limit-addrs-per-ia" | "limit-prefs-per-ia" | "prefix-length-mode", ..] => (
+                    Changed,
+                    "Leasehold assigns one lease per IA, and chooses the prefix length that best \
                      matches the client's hint.",
-            ),
-            ["use-eui-64" | "persist-eui-64-leases" | "release-on-roam", ..] => (
-                Changed,
-                "Leasehold does not derive addresses from MAC addresses (EUI-64), and does \
+                ),
+                ["use-eui-64" | "persist-eui-64-leases" | "release-on-roam", ..] => (
+                    Changed,
+                    "Leasehold does not derive addresses from MAC addresses (EUI-64), and does \
                      not release a lease when its client moves to another link.",
-            ),
-            _ => return self.set(statement, scope, level),
-        };
+                ),
+                _ => return self.set(statement, scope, level),
+            };
         self.report.add(weight, &statement.place, &statement.shown(), advice);
         Ok(())
     }
@@ -106,7 +108,7 @@ impl Importer<'_> {
         scope: &mut Values,
         level: Level,
     ) -> Result<(), String> {
-        let unknown = "Unknown DHCPv6 option. Set it by its code in `options6`.";
+        let unknown = "Unknown DHCPv6 option. Set it by its numeric code in `options6`.";
         let known = self.names.find(&statement.word(1)).ok_or(unknown)?;
         let enterprise = match (&known.space[..], self.names.carriers.get(&known.space)) {
             (DHCP6, _) => None,
@@ -146,7 +148,7 @@ impl Importer<'_> {
         };
         if read.is_none() {
             let advice = "This identifier or address is not supported in a host reservation. \
-                Edit this host's entry in the host file to supply a supported value.";
+                Enter a supported value for this host in hosts.jsonl.";
             self.report.missing(&part.place, &part.shown(), advice);
         }
     }

@@ -75,7 +75,8 @@ impl Importer6<'_, '_> {
         for mut draft in std::mem::take(&mut self.common.classes) {
             let condition = self.common.membership(&mut draft);
             if !self.common.limits(&draft).is_empty() {
-                let advice = "Set `addresses_per_line` and `prefixes_per_line` in the [[class]].";
+                let advice = "To limit DHCPv6 leases per subscriber line, set \
+                    `addresses_per_line` and `prefixes_per_line` in the [[class]] section.";
                 self.common.report.missing(&draft.place, "lease limit", advice);
             }
             let member = Condition::Member(draft.name.clone());
@@ -142,8 +143,8 @@ impl Importer6<'_, '_> {
             && (times.default, own.preferred) != (Some(valid), Some(valid.div_ceil(2)))
         {
             let advice = format!(
-                "This host's leases now have a valid lifetime of {} and a preferred lifetime \
-                 half as long.",
+                "This host's leases now have a valid lifetime of {}. The preferred lifetime is \
+                 half the valid lifetime.",
                 display_duration(valid.into())
             );
             report.changed(&host.place, &shown, advice);
@@ -170,7 +171,8 @@ impl Importer6<'_, '_> {
         {
             own.subnet = Some(first.prefix);
             let advice = format!(
-                "This Interface-Id now matches only on the link that contains subnet {}.",
+                "This host is identified by Interface-Id, so its reservation now applies only on \
+                 the link that contains subnet {}.",
                 first.prefix
             );
             self.common.report.changed(&host.place, &format!("host {}", host.name), advice);

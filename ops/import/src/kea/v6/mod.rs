@@ -67,8 +67,8 @@ impl Importer6<'_, '_> {
         global.common.set_client("mac_from", self.mac_sources(&mut section));
         self.network.parameters = global;
         if let Some(node) = section.take("interfaces-config") {
-            let advice =
-                "Addresses and interfaces are set per server: see `[dhcp6]` in member.toml.";
+            let advice = "Addresses and interfaces are configured per server, in the `[dhcp6]` \
+                section of member.toml.";
             self.common.report.changed(&node.place, "\"interfaces-config\"", advice);
         }
         let classes = section.sections("client-classes", &mut self.common.report);
@@ -114,8 +114,9 @@ impl Importer6<'_, '_> {
                 part.field.name.split_once('.').and_then(|(_, name)| option_code(name));
         }
         if parameter("replace-client-id") == Some("true") {
-            let advice = "Set `identify_by` in `[clients6]`. Kea's lease file does not contain \
-                the DUIDs of these clients, so they get new leases.";
+            let advice = "To identify clients by something other than their DUID, set \
+                `identify_by` in `[clients6]`. Existing clients will receive new leases, because \
+                Kea's lease file does not contain their real DUIDs.";
             self.common.report.missing(&hook.place, "\"replace-client-id\": true", advice);
         }
     }
@@ -159,7 +160,8 @@ impl Importer6<'_, '_> {
                 ["", "min-", "max-"].map(|it| section.number(&format!("{it}{kind}-lifetime")));
             if [min, max].iter().any(|limit| limit.is_some() && *limit != usual) {
                 let advice =
-                    "All clients get the default lifetime, regardless of what they request.";
+                    "Leasehold always grants the default lifetime, regardless of the lifetime \
+                     that a client requests.";
                 self.common.report.changed(
                     &section.place,
                     &format!("minimum and maximum {kind}-lifetime"),
@@ -187,8 +189,9 @@ impl Importer6<'_, '_> {
     fn class(&mut self, mut section: KeaObject<'_>) {
         let (name, place) = (section.text("name").unwrap_or_default(), section.place.clone());
         if section.peek("test").is_some_and(|test| test.contains("relay6[0]")) {
-            let advice = "If several relay agents add the option that this class tests, the \
-                value from the relay agent closest to the client is now used.";
+            let advice = "This class tests an option that relay agents add. If several relay \
+                agents add the option, Leasehold uses the value from the one closest to the \
+                client.";
             self.common.report.changed(&place, name, advice);
         }
         let mut condition = self.common.class_condition(&mut section, name, true);
@@ -205,7 +208,8 @@ impl Importer6<'_, '_> {
         });
         if levels.any(|level| level.options.overlaps(&own.options)) {
             let advice = "This class's options now take precedence over subnet and pool options. \
-                To prevent that, add a `subnet` condition to the class's `match` expression.";
+                To keep a subnet's own options, exclude that subnet in the class's `match` \
+                expression.";
             self.common.report.changed(&place, name, advice);
         }
         let rules = Vec::from_iter((name == "DROP").then(|| ("ignore", true.into())));
@@ -222,8 +226,8 @@ impl Importer6<'_, '_> {
             return report.unneeded(&section.place, shown, advice);
         }
         if self.global_hosts_len < self.network.subnets.len() {
-            let advice = "This reservation now applies in all subnets, including those without \
-                `reservations-global`.";
+            let advice = "This reservation now applies in all subnets, including those where \
+                `reservations-global` was disabled.";
             report.changed(&section.place, shown, advice);
         }
         self.host(section, None);

@@ -69,8 +69,8 @@ impl Importer6<'_, '_> {
         level: &mut Parameters6,
         is_link: bool,
     ) -> Result<(), String> {
-        const NESTED: &str = "Sub-options of this option are not imported. Set its complete value in `options6` \
-             (docs/reference/options.md).";
+        const NESTED: &str = "Sub-options of this option are not imported. Set its complete \
+            value in `options6` (see docs/reference/options.md).";
         let space = option.text("space").unwrap_or(DHCP6);
         let enterprise = space.strip_prefix("vendor-").and_then(|number| number.parse().ok());
         if space != DHCP6 && enterprise.is_none() {
@@ -79,7 +79,7 @@ impl Importer6<'_, '_> {
         let code = option.number("code").and_then(|code| code.try_into().ok());
         let known = self.find(space, code, option.text("name").unwrap_or_default());
         let (code, value_type) =
-            known.ok_or("Unknown option. Set it by its code in `options6`.")?;
+            known.ok_or("Unknown option. Set it by its numeric code in `options6`.")?;
         let (data, is_csv) =
             (option.text("data").unwrap_or_default(), option.boolean("csv-format"));
         let (sending, standard) =

@@ -64,8 +64,8 @@ impl Softwire {
     /// Sets the containers, and reports the options that belong to none.
     pub(super) fn finish(mut self, options: &mut Options6, report: &mut ImportReport) {
         const INCOMPLETE: &str = "A sub-option of this option is invalid, or is not in the same \
-            `option-data` list. Set the option's complete value in `options6` \
-            (docs/reference/options.md).";
+            `option-data` list. Set the option's complete value in `options6` (see \
+            docs/reference/options.md).";
         for ((code, format), sending, place) in std::mem::take(&mut self.containers) {
             let octets = self.inside(&code.to_string()).and_then(|texts| {
                 format.parse_text(&Vec::from_iter(texts.iter().map(String::as_str))).ok()
@@ -79,9 +79,9 @@ impl Softwire {
             }
         }
         for part in self.parts.iter().filter(|part| !part.is_used) {
-            let advice = "This sub-option's parent option is not in the same `option-data` list. \
-                If clients need the sub-option, set the parent option's complete value in \
-                `options6` (docs/reference/options.md).";
+            let advice = "This sub-option was not imported, because its parent option is not in \
+                the same `option-data` list. If clients need it, set the parent option's \
+                complete value in `options6` (see docs/reference/options.md).";
             report.missing(&part.place, &format!("option {}", part.name), advice);
         }
     }

@@ -43,8 +43,9 @@ impl Importer6<'_, '_> {
         link.relays = Some(relays(section)).filter(|own| !own.is_empty()).unwrap_or(link.relays);
         link.interface_id = section.text("interface-id").map(str::to_owned).or(link.interface_id);
         if let Some(name) = section.text("interface") {
-            let advice =
-                "To serve a directly attached link, a server needs an address in the subnet.";
+            let advice = "Leasehold selects subnets by address, not by interface name. To serve \
+                directly attached clients, the server's interface must have an address in this \
+                subnet.";
             self.common.report.changed(&section.place, &format!("\"interface\": {name:?}"), advice);
         }
         link
@@ -116,8 +117,8 @@ impl Importer6<'_, '_> {
                 pool.link_subnet = Some((address.to_bits() >> 64) as u64 & (u64::MAX >> length));
             }
             (Some(excluded), _) => {
-                let advice = "Only a single /64 can be excluded from each delegated prefix. \
-                    Select it with `link_subnet`.";
+                let advice = "Only a single /64 can be excluded from each delegated prefix. To \
+                    choose which /64, set `link_subnet` in the [[prefix_pool]] section.";
                 self.common.report.missing(
                     &pool.place,
                     &format!("excluded-prefix {excluded}"),
@@ -126,8 +127,8 @@ impl Importer6<'_, '_> {
             }
         }
         for name in required(&mut section) {
-            let advice = "A class cannot be limited to a pool. Set the class's options directly \
-                in the pool.";
+            let advice = "Required classes cannot be attached to a pool. Set each class's \
+                options directly in the pool.";
             self.common.report.missing(&pool.place, &format!("class {name}"), advice);
         }
         let admitted = admitted(&[levels, &guards(&mut section)].concat());
