@@ -167,9 +167,10 @@ fn rest_of_call(tokens: &[Token]) -> (String, Vec<String>) {
 #[test]
 fn every_metric_has_a_meaning_and_the_page_is_current() {
     let mut page = String::from(
-        "The following Prometheus metrics are available at `/metrics` on the [admin \
-         port](../operate/admin-port.md), or on the relay agent's metrics port.\nBoth `leasehold` \
-         and `leasehold-relay` also export the standard `process_*` metrics.\n\n\
+        "This page lists the Prometheus metrics. `leasehold` serves its metrics at `/metrics` on \
+         the [admin port](../operate/admin-port.md), and `leasehold-relay` serves its own at the \
+         address set in `metrics.listen`.\n\
+         Both programs also export the standard `process_*` metrics.\n\n\
          | name | kind | labels | meaning | crate |\n| --- | --- | --- | --- | --- |\n",
     );
     let mut silent = Vec::new();
@@ -497,7 +498,8 @@ fn every_event_has_a_text_for_the_operator_and_the_page_is_current() {
     assert!(gone.is_empty(), "nobody writes {gone:?}, which events.rs explains");
     let mut page = String::from(
         "This page explains each log event. To find an event in the log, search for `event=NAME`. \
-         The lease event stream is [documented separately](../operate/events.md).\n\n\
+         For notifications of lease changes, which other programs can subscribe to, see \
+         [Events](../operate/events.md).\n\n\
          | event | level | meaning | crate |\n| --- | --- | --- | --- |\n",
     );
     for (name, event) in events.iter().filter(|(_, event)| told(event)) {

@@ -119,8 +119,8 @@ fn every_reason_has_a_text_for_the_operator_and_the_page_is_current() {
     assert_eq!(rows.len(), explained.len(), "each reason stands in one row");
     let mut page = String::from(
         "This page lists the reasons why a server may drop or reject a DHCP request. [`leasehold \
-         why`](../operate/why.md) shows these reasons for one client, and the metric \
-         `leasehold_dhcp_drops_total` counts them across all clients.\n\n\
+         why`](../operate/why.md) shows which reasons affected a given client. The metric \
+         `leasehold_dhcp_drops_total` counts unanswered requests by reason.\n\n\
          | reason | meaning and suggested action |\n| --- | --- |\n",
     );
     for (label, text) in &rows {
