@@ -154,7 +154,7 @@ fn two_clusters_that_meet_both_report_it() -> Result<()> {
     cluster.members[0].succeed(&["cluster", "init", "--force"])?;
     cluster.members.iter().try_for_each(|member| {
         wait::success(|| {
-            refused(&member.command(&["status", "--check"])?, &["second `cluster init`"])
+            refused(&member.command(&["status", "--check"])?, &["`cluster init` was run twice"])
         })
     })
 }

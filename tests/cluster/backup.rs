@@ -93,7 +93,7 @@ fn a_cluster_that_is_gone_comes_back_from_a_backup_and_gives_nothing_away() -> R
     let done = restore(&new, &["--yes"])?;
     ensure!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
     let said = String::from_utf8_lossy(&done.stdout).into_owned();
-    ensure!(said.contains("epoch 1000"), "{said}");
+    ensure!(said.contains("is now 1000"), "{said}");
     refused(&restore(&new, &["--yes"])?, &["not empty"])?;
 
     cluster.members[2].start()?;

@@ -148,10 +148,10 @@ fn the_page_of_commands_is_current() -> Result<()> {
     let is_common = |option: &&(String, String)| uses[*option] >= COMMON;
     let common: Vec<_> = uses.keys().copied().filter(is_common).collect();
     let mut page = format!(
-        "# Commands\n\nEvery command explains itself with `--help`. Exit status: 0 done, 1 refused \
-         or failed, 2 wrong usage. 3 means a change with `--exit-code`, and for `leasehold leasequery` \
-         that no server has data.\n\n## \
-         Options of many commands\n\n{}",
+        "# Commands\n\nRun any command with `--help` to see its usage. The exit status is 0 on \
+         success, 1 on failure and 2 on a usage error. With `--exit-code`, status 3 indicates a \
+         change. `leasehold leasequery` exits with status 3 if no server has matching data.\n\n## \
+         Common options\n\n{}",
         table(&common)
     );
     for (name, help) in &all {
@@ -166,8 +166,8 @@ fn the_page_of_commands_is_current() -> Result<()> {
             _ = write!(page, "\n{}", table(&own));
         }
     }
-    page += "\nThis page is made from what the programs say. A test fails when it is stale; \
-             [Tests](../develop/tests.md#pages-that-are-generated) says how to write it again.\n";
+    page += "\nThis page is generated from the built-in help. To regenerate it, see \
+             [Tests](../develop/tests.md#pages-that-are-generated).\n";
     let path = root().join(PAGE);
     if std::env::var_os("UPDATE_DOCS").is_some() {
         std::fs::write(&path, &page)?;

@@ -34,7 +34,7 @@ fn errors(output: &Output) -> String {
 fn apply_until_decided(member: &MemberProcess, file: &str) -> Result<Output> {
     wait::until("decision about a change", wait::TIMEOUT, || {
         let output = member.command(&["config", "apply", "--message", file, file]).ok()?;
-        let is_told = errors(&output).contains("the configuration has changed since")
+        let is_told = errors(&output).contains("the active configuration has changed since")
             || errors(&output).contains("another administrator has changed the configuration");
         (output.status.success() || is_told).then_some(output)
     })

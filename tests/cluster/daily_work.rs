@@ -55,11 +55,11 @@ fn a_listing_that_omits_ipv6_says_so_and_why_shows_both_families() -> Result<()>
     let leases: serde_json::Value = serde_json::from_str(&leases)?;
     let mac = leases[0]["mac"].as_str().unwrap_or_default();
     for (line, note) in [
-        (format!("lease list --mac {mac}"), "IPv6 leases are not shown (2)"),
-        (format!("lease history --mac {mac}"), "IPv6 leases are not shown (2)"),
+        (format!("lease list --mac {mac}"), "2 IPv6 leases are not shown"),
+        (format!("lease history --mac {mac}"), "2 IPv6 leases are not shown"),
         (format!("why --mac {mac} --output json"), "IPv6 exchanges are not shown"),
-        ("lease list --subnet office".to_owned(), "IPv6 leases are not shown (2)"),
-        ("subnet list".to_owned(), "IPv6 subnets are not shown (1)"),
+        ("lease list --subnet office".to_owned(), "2 IPv6 leases are not shown"),
+        ("subnet list".to_owned(), "1 IPv6 subnets are not shown"),
     ] {
         wait::success(|| {
             let (out, errors) = ask(&cluster, &line)?;

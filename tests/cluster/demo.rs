@@ -32,7 +32,7 @@ fn demo_shows(environment: &[&str], exit_after: Option<&str>, expected: &[&str])
         "this is a debug build",
         "with two servers and a witness",
         "200 served",
-        "(SIGKILL), the leader",
+        "killed      the leader, ",
         "every client kept its address",
         "every client kept its IPv6 address and prefix",
         "leasehold lease list",
@@ -45,7 +45,7 @@ fn demo_shows(environment: &[&str], exit_after: Option<&str>, expected: &[&str])
 #[test]
 fn the_demo_serves_both_families_on_loopback() -> Result<()> {
     let expected = [
-        "skipped     the access concentrator",
+        "skipped     the IP source guard demonstration",
         "by dhcp-a: leaseactive",
         "by dhcp-b: leaseactive",
         "200 clients got an address and a prefix",

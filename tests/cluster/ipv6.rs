@@ -31,7 +31,7 @@ fn either_server_answers_the_first_renew_of_every_client_when_the_other_is_kille
     for (killed, survivor) in [(0, 1), (1, 0)] {
         cluster.wait_level()?;
         cluster.members[killed].kill()?;
-        says(&cluster.members[survivor], "status", &["serves all clients that reach it"])?;
+        says(&cluster.members[survivor], "status", &["is serving all clients that can reach it"])?;
         let newcomer = Client6::new(100 + killed as u32);
         bound.push((newcomer.obtain(&relays[survivor])?, newcomer));
         for (reply, client) in &bound {
@@ -154,7 +154,7 @@ fn a_full_pool_is_explained_and_ipv4_shows_none_of_it() -> Result<()> {
 fn a_server_without_dhcp6_is_named_until_it_has_it() -> Result<()> {
     let mut cluster = Cluster::start_with(2, false, NETWORK6)?;
     let lacks = "m2 does not serve the IPv6 subnets";
-    says(&cluster.members[0], "status", &["Some clients get no", &format!("CRITICAL: {lacks}")])?;
+    says(&cluster.members[0], "status", &["Some clients cannot", &format!("CRITICAL: {lacks}")])?;
     assert_eq!(cluster.members[0].metric("leasehold_dhcp6_drops_total", &[])?, None);
     let first = &mut cluster.members[0];
     first.stop()?;

@@ -179,7 +179,7 @@ fn commands_take_the_name_of_a_member() -> Result<()> {
     first.succeed(&["cluster", "undrain", &second.name])?;
     let address = seen(first, 2)?["address"].as_str().context("an address")?.to_owned();
     let moved = first.succeed(&["cluster", "address", &second.name, &address])?;
-    ensure!(moved.contains("connects to member 2 at"), "{moved}");
+    ensure!(moved.contains("connect to member 2 at"), "{moved}");
     refused(&first.command(&["cluster", "replace", &second.name, "--check"])?, &["member 2"])?;
     first.succeed(&["cluster", "remove", &witness.name, "--yes"])?;
     ensure!(voters(first)? == [1, 2]);

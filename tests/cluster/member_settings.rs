@@ -29,7 +29,7 @@ fn the_environment_overrides_the_file_and_a_reload_reports_only_real_changes() -
     wait_for_lines(member, "member.toml has changed", 1)?;
     member.extend_config("[lgo]\n")?;
     member.reload()?;
-    wait_for_lines(member, "the next start will fail", 1)?;
+    wait_for_lines(member, "the service will fail to restart", 1)?;
     wait_for_lines(member, "\"reloaded\"", 3)
 }
 

@@ -128,7 +128,7 @@ fn an_open_port_has_a_link_for_other_machines_and_redirects_plain_http() -> Resu
         let token = format!("--header @{}", member.data_dir().join("authorization").display());
         let body = r#"--json '{"name":"in-the-clear","role":"read"}'"#;
         let refusal = curl(format!("--location {token} {body} {plain}/v1/tokens"))?;
-        ensure!(refusal.contains(&format!("this port uses TLS; call {secure}")), "{refusal}");
+        ensure!(refusal.contains(&format!("this port uses TLS; connect to {secure}")), "{refusal}");
         let tokens = curl(format!("{token} {secure}/v1/tokens"))?;
         ensure!(tokens.contains("\"items\"") && !tokens.contains("in-the-clear"), "{tokens}");
     }

@@ -48,7 +48,7 @@ fn a_relay_agent_that_reaches_one_server_blocks_its_stop_until_it_is_corrected()
     }
     cluster.members[1].start()?;
     cluster.wait_ready()?;
-    refused(&cluster.members[1].command(&["status", "--check"])?, &["does not reach any server"])?;
+    refused(&cluster.members[1].command(&["status", "--check"])?, &["not reaching any server"])?;
     cluster.members[0].start()?;
     wait::success(|| cannot_stop(&cluster.members[0], &reason))?;
 
@@ -94,7 +94,7 @@ fn the_last_server_of_a_family_is_not_drained_and_its_stop_is_an_outage() -> Res
     let mut cluster = Cluster::unformed(2, false)?;
     cluster.members[1].serve_ipv6()?;
     let mut cluster = cluster.started(&format!("{NETWORK}{NETWORK6}"))?;
-    cannot_stop(&cluster.members[1], &["No other server serves DHCPv6", "[dhcp6]"])?;
+    cannot_stop(&cluster.members[1], &["No other server provides DHCPv6", "[dhcp6]"])?;
     refused(&cluster.members[1].command(&["cluster", "drain"])?, &["DHCPv6"])?;
     cluster.members[1].stop()?;
     wait::success(|| refused(&cluster.members[0].command(&["status", "--check"])?, &["IPv6"]))
@@ -123,7 +123,11 @@ fn a_drain_is_suspended_while_the_last_server_is_stopped_and_can_end_with_a_rest
     let (mut v4, mut v6) = (Subscribers::v4(&cluster, 1)?, Subscribers::v6(&cluster)?);
     cluster.wait_ready()?;
     assert_eq!([v4.serve(10)?, v6.serve(10)?], [10, 10], "{}", cluster.last_words());
-    assert!(cluster.members[1].succeed(&["status"])?.contains("The drain of m2 is suspended"));
+    assert!(
+        cluster.members[1]
+            .succeed(&["status"])?
+            .contains("m2 was drained, but is temporarily back")
+    );
 
     cluster.members[0].start()?;
     wait_for_drain(&cluster.members[0], 2, true)?;

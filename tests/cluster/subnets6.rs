@@ -47,7 +47,7 @@ fn commands_make_subnets_prefix_pools_classes_and_hosts() -> Result<()> {
         ("host list", "2001:db8:1:0:1::7 fd00::/48"),
         (
             "prefix-pool set homes --length 60 --check",
-            "cannot be delegated until that lease expires",
+            "cannot be delegated until the leases expire",
         ),
     ] {
         let said = run(&cluster, line)?;

@@ -105,11 +105,11 @@ fn tokens_in_files_are_valid_at_their_member_until_they_are_adopted() -> Result<
     reload()?;
     refused(
         &first.command(&["token", "adopt", "--check"])?,
-        &["`eve` on m3", "only tokens with the `read` role"],
+        &["`eve` on m3", "only if it has the `read` role"],
     )?;
     ensure!(accepted(&cluster, &annas[1])? == [false, true, false]);
 
-    refused(&first.command(&["token", "adopt"])?, &["`eve` of m3"])?;
+    refused(&first.command(&["token", "adopt"])?, &["`eve` on m3"])?;
     for secret in annas.iter().chain([&reader]) {
         ensure!(accepted(&cluster, secret)? == [true; 3]);
     }

@@ -62,7 +62,7 @@ fn a_cluster_is_upgraded_member_by_member_without_a_client_noticing() -> Result<
     let shown = cluster.members[0].succeed(&["cluster", "status"])?;
     let names: Vec<String> = [0, 2].map(|place| cluster.members[place].name.clone()).into();
     let waits = format!(
-        "version    data format {old}; the cluster will upgrade to format {new} as soon as {} can read that format",
+        "version    data format {old}; the cluster will upgrade to data format {new} as soon as {} can read that format",
         names.join(" and ")
     );
     ensure!(shown.contains(&waits), "{waits:?} is not in {shown}");

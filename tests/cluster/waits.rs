@@ -107,7 +107,7 @@ fn the_addresses_of_a_lost_server_are_given_out_after_resume() -> Result<()> {
     let (at, relay) = (&cluster.members[0], cluster.relay(1, 0)?);
     let command = only_wait(at, "lost_server")?;
     let before = String::from_utf8(at.command(&["status"])?.stdout)?;
-    ensure!(before.contains("Addresses are held") && !before.contains(&command), "{before}");
+    ensure!(before.contains("temporarily unavailable") && !before.contains(&command), "{before}");
     (1..=2).try_for_each(|number| Client::new(number).obtain(&relay).map(drop))?;
     why_names(at, &Client::new(3), &relay, &command)?;
     for words in [&["status"][..], &["cluster", "status"]] {

@@ -320,7 +320,7 @@ def lose_the_leader(browser, cluster):
     os.kill(leader, signal.SIGSTOP)
     try:
         browser.press("Now")
-        browser.heading("All clients are served, by dhcp-a alone")
+        browser.heading("All clients are served, but dhcp-a is the only active server")
         browser.see("dhcp-b has been unreachable")
         browser.check("now-lost")
         browser.press("It will not come back: replace it")
@@ -362,7 +362,7 @@ def use_another_console(browser):
     browser.press("the console of dhcp-b")
     browser.driver.switch_to.window(browser.until("another tab", lambda: [one for one in browser.driver.window_handles if one != page])[0])
     browser.look()
-    browser.heading("All clients are served, by dhcp-b alone")
+    browser.heading("All clients are served, but dhcp-b is the only active server")
     browser.see("dhcp-a has been unreachable")
     browser.driver.close()
     browser.driver.switch_to.window(page)

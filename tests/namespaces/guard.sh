@@ -254,7 +254,7 @@ check "and its neighbour does not" not passes_ip host2
 start_guard
 check "a new process finds the table" says "^= 10.9.0.10 sub0 $MAC1\$" read
 guard load 1
-check "a full table says so" says 'limited to 1 ' add 10.9.0.20 sub1 $MAC2
+check "a full table says so" says 'limit of 1 ' add 10.9.0.20 sub1 $MAC2
 check "and who was there still passes" passes_ip host1
 guard load 20000
 

@@ -126,7 +126,7 @@ check "a lost server is replaced, and the new one serves both families of the cl
 on a leasehold cluster replace 2 --yes >"$work/replace.out"
 on a leasehold subnet add fd00:5::/64 --pool fd00:5::1:0/112 --yes >"$work/subnet6.out"
 ip -n "$lab-b" address add fd00:5::2/64 dev eth1 nodad
-grep -q "free addresses owned by .* (member 2) will be held until" "$work/replace.out"
+grep -q "free addresses allocated to .* (member 2) cannot be assigned to clients until" "$work/replace.out"
 grep -q "leasehold setup INTERFACE --join 192.168.5.1:6747" "$work/replace.out"
 on b sh -c 'rm -r /var/lib/leasehold/* /etc/leasehold/member.toml'
 tail -n 1 "$work/replace.out" >"$work/token"

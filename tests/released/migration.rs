@@ -87,7 +87,7 @@ fn with_all_directories_old_and_new_clients_are_served_at_once() -> Result<()> {
     let before = old_files(&store)?;
     let mut members = [store.member(3)?, store.member(4)?];
     let both = ["2/data", "1/data"];
-    says(restore(&store, &members[0], &both, &["--check"])?, 0, &["250 active", "30 unmerged"])?;
+    says(restore(&store, &members[0], &both, &["--check"])?, 0, &["250 active", "30 changes"])?;
     says(restore(&store, &members[0], &both, &[])?, 1, &["--yes", "never start them again"])?;
     ensure!(is_empty(&members[0]));
     says(

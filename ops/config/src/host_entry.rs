@@ -13,8 +13,8 @@ pub struct HostEntry {
     /// The host's VPN (VRF), as named in network.toml. Omitted for the global address space.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub vpn: Option<String>,
-    /// Limits the reservation to the link that contains this subnet. If omitted, the reservation
-    /// applies throughout its VPN.
+    /// Restricts the reservation to clients on the same link as this subnet. If omitted, the
+    /// reservation applies to every subnet in the host's VPN (VRF).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub subnet: Option<String>,
     /// The host's MAC addresses.
@@ -65,7 +65,7 @@ pub struct HostEntry {
     /// A free-form note.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
-    /// Labels that group host reservations, so that a bulk sync can be limited to one group.
+    /// Labels for grouping reservations. A bulk update can be limited to one particular label.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
     pub labels: Vec<String>,
     /// The host's DHCPv6 settings. In an update, omit this field to keep the current settings,
@@ -83,15 +83,15 @@ pub struct HostEntry {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct HostEntry6 {
-    /// Limits the reservation to the link that contains this IPv6 subnet. The reservation then
-    /// applies to DHCPv4 only if the top-level `subnet` field is also set.
+    /// Restricts the reservation to clients on this IPv6 subnet's link. If this field is set and
+    /// the host's IPv4 `subnet` field is not, the reservation is not used for DHCPv4.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub subnet: Option<String>,
     /// The valid lifetime, such as `7d`. The preferred lifetime is half of this value.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lease: Option<String>,
-    /// DUIDs in hexadecimal. The host is also matched by its MAC addresses and subscriber line
-    /// identifiers.
+    /// The host's DUIDs, in hexadecimal. A DHCPv6 client can also match the reservation by MAC
+    /// address or by an identifier that a relay agent adds.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
     pub duid: Vec<String>,
     /// IPv6 addresses reserved for the host, at most one per subnet.
@@ -138,7 +138,7 @@ pub struct HostBoot {
     /// The boot script sent to iPXE clients in place of `file`, once iPXE has been chain-loaded.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub script: Option<String>,
-    /// Boot fields to leave empty, even if the host's class or subnet sets them.
+    /// The network boot settings to omit from replies, even if a class or subnet defines them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub without: Vec<String>,
 }

@@ -62,7 +62,7 @@ enum Action {
         #[command(flatten)]
         running: Running,
     },
-    /// Remove IPv6 leases and routes from the relay agent; they return when the clients renew
+    /// Remove IPv6 leases and routes from the relay agent; they are restored when the clients renew
     #[command(group = clap::ArgGroup::new("leases").required(true))]
     Clear {
         /// Clear the lease for this address, or all leases in this prefix

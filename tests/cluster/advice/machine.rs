@@ -75,7 +75,12 @@ fn an_open_way_to_the_peer_port_ends_the_problem_of_a_one_way_link() -> Result<(
     second.start()?;
     let is_named = |at| {
         let advice = problem(at, "one_way")?;
-        ensure!(advice.starts_with("Allow traffic from m1 to the peer port of m2"), "{advice}");
+        ensure!(
+            advice.starts_with(
+                "Make sure that firewall rules and routing allow m1 to reach the peer port on m2"
+            ),
+            "{advice}"
+        );
         Ok(())
     };
     cluster.members.iter().try_for_each(|at| wait::success(|| is_named(at)))?;

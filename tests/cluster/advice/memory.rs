@@ -58,7 +58,7 @@ fn a_member_with_a_flipped_bit_in_its_ledger_falls_silent_and_rejoins() -> Resul
     let advice = problem(faulty, "silent")?;
     ensure!(
         faulty.succeed(&["status"])?.contains(
-            "is not serving because its database differs from those of all other members"
+            "is not serving clients because its database differs from those of all other members"
         ),
         "{advice}"
     );

@@ -123,7 +123,7 @@ const CASES: [Case; 11] = [
         Some("default_limit"),
     ),
     case(
-        ("relay_not_permitted", "add it to the appropriate list"),
+        ("relay_not_permitted", "add the sender's address to that list"),
         ("POOL\n[clients]\npermitted_relays = ['192.0.2.0/24']\n#", "POOL"),
         0,
         Some("unserved"),
@@ -263,7 +263,7 @@ fn the_advice_about_members_brings_the_service_back() -> Result<()> {
     has_no_problem(&cluster.members[0])?;
 
     cluster.members[1].kill()?;
-    ensure!(problem(&cluster.members[0], "no_contact")?.starts_with("Start the member's machine"));
+    ensure!(problem(&cluster.members[0], "no_contact")?.starts_with("Make sure that the member's"));
     ensure!(
         problem(&cluster.members[0], "isolated")?.starts_with("Start or reconnect another member")
     );

@@ -92,7 +92,7 @@ done
 
 check "the guard closes although no server answers leasequeries, and the status says so"
 within 30 says "only subscriber traffic is permitted"
-within 30 says "192.0.2.1:67: answers DHCP, but NOT LEASEQUERIES"
+within 30 says "192.0.2.1:67: answers DHCP requests, but NOT LEASEQUERIES"
 
 for link in "${LINKS[@]}"; do
   read -r interface place port number <<<"$link"

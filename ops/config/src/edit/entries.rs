@@ -32,7 +32,7 @@ pub struct SubnetEntry {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1, maximum = 4094)]
     pub vlan: Option<u16>,
-    /// Labels that group subnets, so that a bulk sync or an API token can be limited to one group.
+    /// Labels for grouping subnets. API tokens and bulk updates can be restricted to one label.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub labels: Vec<String>,
     /// The name of the shared network that the subnet belongs to.
@@ -44,7 +44,7 @@ pub struct SubnetEntry {
     /// Address ranges that are excluded from the subnet's pools.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub exclude: Vec<String>,
-    /// Relay agent addresses outside the subnet prefix that are mapped to this subnet.
+    /// Relay agent addresses, outside the subnet's prefix, whose clients belong to this subnet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub relays: Vec<String>,
     /// IPv6 only: relay agent Interface-Id values that are mapped to this subnet.
@@ -72,7 +72,7 @@ pub struct SubnetEntry {
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     #[schema(value_type = Object)]
     pub boot: Keys,
-    /// Pools that have their own settings.
+    /// Address pools with pool-specific settings (`[[subnet.pool]]` in network.toml).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pool: Vec<PoolEntry>,
     /// The subnet's conditional settings (`[[subnet.when]]` in network.toml).
@@ -89,8 +89,8 @@ pub struct SubnetEntry {
     pub version: Option<String>,
 }
 
-/// An address pool. It is stored as a `[[subnet.pool]]` section, or as an entry in the subnet's
-/// `pools` list if only `range` is set.
+/// An address pool. A pool that sets only `range` is stored in the subnet's `pools` list in
+/// network.toml. Any other pool is stored as a `[[subnet.pool]]` section.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PoolEntry {

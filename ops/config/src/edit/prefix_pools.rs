@@ -27,15 +27,15 @@ pub struct PrefixPoolEntry {
     /// Ranges within the pool that can be delegated only through a reservation.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub exclude: Vec<String>,
-    /// The index of the /64 within each delegated prefix that is excluded for use on the client's
-    /// upstream link (RFC 6603).
+    /// Selects, by index, the /64 to exclude from each delegated prefix (RFC 6603). The excluded
+    /// /64 is used on the client's upstream link.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub link_subnet: Option<u64>,
     /// Restricts the pool to clients in at least one of these classes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub classes: Vec<String>,
-    /// The pool's labels. An API token restricted to one of these labels may use the pool in
-    /// subnets and host reservations.
+    /// The pool's labels. An API token that is restricted to one of these labels can refer to this
+    /// pool when it configures subnets and host reservations.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub labels: Vec<String>,
     /// DHCPv6 options, keyed by name.

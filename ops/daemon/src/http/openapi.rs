@@ -26,9 +26,9 @@ const TOKEN: &str = "token";
 const JSON: &str = "application/json";
 const ABOUT: &str = "The admin API. Requests can be sent to any member. Errors are returned as \
                      problem documents (RFC 9457), whose `detail` field explains what to do. Lists \
-                     return their entries in `items`. Pass `next` as `after` to get the next page; \
-                     `next` is null on the last page. Times are Unix timestamps in seconds unless \
-                     stated otherwise.";
+                     return their entries in `items`. To get the next page, set the `after` query \
+                     parameter to the `next` value from the response (null on the last page). \
+                     Times are Unix timestamps in seconds unless stated otherwise.";
 
 /// The status, the name and the meaning of each kind of refusal.
 const REFUSALS: &[(u16, &str, &str)] = &[
@@ -44,7 +44,7 @@ const REFUSALS: &[(u16, &str, &str)] = &[
     (
         412,
         "ChangedMeanwhile",
-        "Another caller has changed the object; read it again and repeat the change",
+        "The object has changed since you fetched it; fetch it again and retry the update",
     ),
     (413, "BodyTooLong", "The request body exceeds the limit given in `detail`"),
     (
@@ -58,7 +58,7 @@ const REFUSALS: &[(u16, &str, &str)] = &[
     (
         503,
         "NotCommitted",
-        "There is no quorum, the members are busy, or this member's data is incomplete; try again",
+        "The cluster is busy or has no quorum, or this member's data is incomplete; retry later",
     ),
 ];
 

@@ -271,7 +271,7 @@ fn a_follower_names_the_leader() {
     let problem = ApiError::from(error).document();
     assert_eq!((problem.status, problem.leader), (421, Some(2)));
     assert_eq!(problem.kind, "urn:leasehold:problem:not-leader");
-    assert_eq!(problem.detail, "this member is not the leader; member 2 is");
+    assert_eq!(problem.detail, "this member is not the leader; member 2 is the leader");
 }
 
 #[test]

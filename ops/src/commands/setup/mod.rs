@@ -532,7 +532,7 @@ mod tests {
             let text = not_serving(&config, &cluster);
             assert!(parts.iter().all(|part| text.contains(part)), "{text}");
         };
-        let advice = "dhcp-a is not serving clients: no quorum. The server has been without a quorum for so long that it may no longer grant leases. Start or reconnect another member. If";
+        let advice = "dhcp-a is not serving clients: no quorum. The server has been without a quorum for so long that it is no longer allowed to grant leases. Start or reconnect another member. If";
         check(SilentReason::NoQuorum, false, &[advice]);
         let steps = ["cluster office is running without dhcp-a", "leasehold cluster rejoin"];
         check(SilentReason::Replaced, true, &steps);

@@ -246,7 +246,7 @@ mod tests {
             "a b",
             "read",
             &good,
-            "t.toml: token.name: `a b` is not a valid name; use 1 to 63 letters, digits or -_.@",
+            "t.toml: token.name: `a b` is not a valid name; use 1 to 63 letters, digits or the characters -_.@",
         );
     }
 }

@@ -87,7 +87,7 @@ fn a_file_that_was_shown_keeps_its_secrets() {
     let (status, body) = called.put_config("", Some("*"), &other);
     assert_eq!(status, 422, "{body}");
     assert!(
-        body.contains("network.toml:4: leasequery.secret[0].secret: this placeholder refers to"),
+        body.contains("network.toml:4: leasequery.secret[0].secret: this value is a placeholder"),
         "{body}"
     );
 }

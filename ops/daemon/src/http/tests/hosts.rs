@@ -171,7 +171,7 @@ fn a_refusal_says_what_is_in_the_way() {
     let wrong = |rest: &str| format!(r#"[{{"name":"c","mac":"00:16:3e:00:00:05",{rest}}}]"#);
     for (rest, reason) in [
         (r#""classes":["silver"]"#, "classes: there is no [[class]] `silver`"),
-        (r#""subnet":"10.9.0.0/24""#, "subnet: 10.9.0.0/24 is not in network.toml"),
+        (r#""subnet":"10.9.0.0/24""#, "subnet: 10.9.0.0/24 is not defined in network.toml"),
         (r#""circuit-id":"eth0""#, "circuit-id: a circuit ID is not unique across relay agents"),
         (r#""options":{"routers":["ten"]}"#, "options.routers: "),
         (r#""boot":{"next_server":"x"}"#, "boot.next_server: `x` is not an IPv4 address"),

@@ -243,7 +243,7 @@ fn a_host_may_name_a_subnet_of_each_family() {
         "PUT /v1/hosts/a",
         old.clone(),
         400,
-        "only ipv6.subnet does not apply to DHCPv4",
+        "the reservation would not apply to DHCPv4",
     );
     old["subnet"] = "10.0.0.0/24".into();
     called.done("PUT /v1/hosts/a", old);
@@ -260,7 +260,7 @@ fn a_host_may_name_a_subnet_of_each_family() {
     let check = |ipv6, words| {
         called.refused("PUT /v1/hosts/a", json!({"mac": MAC, "ipv6": ipv6}), 400, words)
     };
-    check(json!({"subnet": "2001:db8:2::/65"}), "is not in network.toml");
+    check(json!({"subnet": "2001:db8:2::/65"}), "is not defined in network.toml");
     check(
         json!({"subnet": "2001:db8:2::/64", "address": "2001:db8:1::7"}),
         "not in any subnet where",

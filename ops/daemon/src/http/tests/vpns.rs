@@ -110,7 +110,7 @@ fn pages_go_on_from_one_vpn_to_the_next() {
     assert_eq!(called.leases(&format!("{last}&vpn=")).0, []);
     let (status, body) = called.get("/v1/leases?after=10.0.0.11%25x");
     assert_eq!(status, 400);
-    assert!(body.contains("after: `10.0.0.11%x` does not end in a VPN number"), "{body}");
+    assert!(body.contains("after: `10.0.0.11%x` has an invalid VPN suffix"), "{body}");
 }
 
 #[test]
@@ -141,7 +141,7 @@ fn a_lease_is_shown_and_released_in_its_vpn_only() {
         assert_eq!((status, problem.detail.as_str()), (404, expected), "{path}");
     };
     refused("/v1/leases/10.0.0.50?vpn=red", "there is no active lease for 10.0.0.50 in VPN red");
-    let unknown = "there is no VPN blue in this or any former configuration";
+    let unknown = "there is no VPN blue in the current configuration or any earlier one";
     refused("/v1/leases/10.0.0.11?vpn=blue", unknown);
     let (status, body) = called.get("/v1/leases?vpn=blue");
     assert_eq!(status, 404);

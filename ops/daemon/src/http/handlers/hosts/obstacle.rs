@@ -198,7 +198,7 @@ mod tests {
         check(
             host("a", 2, 2),
             Refusal::HostExists,
-            "the host appears twice in the request with different contents; remove one",
+            "the host appears twice in the request with different contents; remove one of the entries",
         );
     }
 }
