@@ -30,6 +30,8 @@ fn a_relay_agent_that_reaches_one_server_blocks_its_stop_until_it_is_corrected()
     assert_eq!(coverage(&cluster.members[1])?, ["127.0.1.1 covered", "2001:db8:1::1 covered"]);
     assert!(cluster.members[0].succeed(&["status"])?.contains("\nRedundant"));
 
+    // Clients of about the same time would leave the relay agent only unconfirmed.
+    wait::hold(std::time::Duration::from_secs(2));
     v6.forward_to(&cluster, &[0]);
     assert_eq!(v6.serve(10)?, 10);
     let reason = ["Relay agent 2001:db8:1::1 reaches only m1"];
