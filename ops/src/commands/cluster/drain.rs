@@ -210,6 +210,19 @@ pub(crate) fn text(drain: &Drain) -> String {
     first.unwrap_or_else(|| DONE.to_owned())
 }
 
+/// Like [`text`], in the released wording that CSV keeps.
+pub(super) fn csv_text(drain: &Drain) -> String {
+    match *drain {
+        Drain { leads: true, .. } => "it still leads".to_owned(),
+        Drain { buckets: count @ 1.., .. } => format!("{count} of 256 shares of clients to move"),
+        Drain { owned_addresses: count @ 1.., .. } => format!("{count} addresses to let go"),
+        Drain { moving_addresses: count @ 1.., .. } => format!("{count} addresses on their way"),
+        Drain { unsettled_members: count @ 1.., .. } => format!("{count} members to settle"),
+        Drain { vote_needed: true, .. } => "no quorum without it yet".to_owned(),
+        _ => DONE.to_owned(),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -227,6 +240,8 @@ mod tests {
         };
         let check = |drain: Drain, expected: &str| assert_eq!(text(&drain), expected);
         check(done, "done");
+        assert_eq!(csv_text(&done), "done");
+        assert_eq!(csv_text(&Drain { moving_addresses: 2, ..done }), "2 addresses on their way");
         check(
             Drain { vote_needed: true, ..done },
             "the server's vote is still needed for a quorum",

@@ -510,9 +510,13 @@ impl Row for Member {
             self.free_addresses.to_string(),
             self.buckets.to_string(),
             self.address.clone(),
-            self.drain.as_ref().map(drain::text).unwrap_or_default(),
+            self.drain.as_ref().map(drain::csv_text).unwrap_or_default(),
             self.release.clone().unwrap_or_default(),
         ]
+    }
+
+    fn for_people(&self) -> impl IntoIterator<Item = (&'static str, String)> {
+        self.drain.as_ref().map(|it| ("drain", drain::text(it)))
     }
 }
 
