@@ -44,7 +44,7 @@ fn imported_leases_are_renewed_and_the_others_are_explained() -> Result<()> {
         ("2001:db8:1ab:cd10::/60,000302,8,never,", "cd10::/60: the lease is not in any pool"),
         ("2001:db8:200::/56,000302,8,never,", "200::/56: the lease is not in any pool"),
         ("2001:db8:1::5,000302,8,never,", "::5: the address or prefix is reserved"),
-        ("2001:db8:1::7,000302,8,2020-01-01,", "::7: the lease has expired"),
+        ("2001:db8:1::7,000302,8,2020-01-01,", "::7: it is over"),
     ];
     let file = format!("prefix,duid,iaid,expires,state\n{}", rows.map(|(row, _)| row).join("\n"));
     for _ in 0..2 {

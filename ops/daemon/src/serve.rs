@@ -235,7 +235,7 @@ pub async fn serve(
         let shared = running.member.wait_until_pools_are_shared();
         let _ = tokio::time::timeout(SHARING_DEADLINE, shared).await;
     }
-    within("the handover", HAND_OVER_DEADLINE, running.member.hand_over_lead()).await;
+    within("the hand-over", HAND_OVER_DEADLINE, running.member.hand_over_lead()).await;
     // A member that starts again has lost its part in the cluster or its disk.
     if ended == Ended::Stopped {
         handover::run(&running, &offers).await;
@@ -397,7 +397,7 @@ async fn stop_in_order(
     let ledger = Arc::clone(cluster.ledger());
     let image = tokio::task::spawn_blocking(move || ledger.flush());
     let image = async { image.await.map_err(anyhow::Error::from)?.map_err(anyhow::Error::from) };
-    within("the database flush", STOP_DEADLINE, image).await;
+    within("the image of the ledger", STOP_DEADLINE, image).await;
     // The admin API may have ended already.
     let _ = stop_admin.send(true);
     within("the admin API", STOP_DEADLINE, admin).await;

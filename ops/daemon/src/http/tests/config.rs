@@ -70,7 +70,7 @@ fn every_revision_can_be_read_and_put_in_force_again() {
     assert_eq!(called.rollback("", r#"{"revision":1}"#).revision, 4);
     let now = called.config("?secrets=true");
     assert_eq!(now.source, format!("{SECRETS}{NETWORK}"));
-    assert_eq!((now.entry.revision, now.entry.message.as_str()), (4, "rollback to revision 1"));
+    assert_eq!((now.entry.revision, now.entry.message.as_str()), (4, "as in revision 1"));
 }
 
 #[test]

@@ -101,7 +101,7 @@ fn a_host_can_be_again_what_it_was() {
     assert_eq!(rollback(gold), (200, r#"{"changed":1}"#.to_owned()));
     assert_eq!(rollback(gold), (200, r#"{"changed":0}"#.to_owned()));
     assert!(called.get("/v1/hosts/modem").1.contains("gold.cm"));
-    assert_eq!(list("").items[0].message, format!("rollback to revision {gold}"));
+    assert_eq!(list("").items[0].message, format!("as in revision {gold}"));
 }
 
 #[test]

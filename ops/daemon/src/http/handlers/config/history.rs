@@ -86,7 +86,7 @@ async fn rollback(
     let revision = earlier(&api, body.revision).await?;
     let text = readable_text(&api, &revision.source)?;
     let message = match body.message.is_empty() {
-        true => format!("rollback to revision {}", body.revision),
+        true => format!("as in revision {}", body.revision),
         false => body.message,
     };
     let (replaces, caller) = (if_match(&headers), caller.0);

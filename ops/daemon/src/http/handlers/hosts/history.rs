@@ -132,7 +132,7 @@ async fn rollback(
     let mut entry = earlier(&api, &name, revision).await?;
     // An IPv6 part that came later goes, too.
     entry.ipv6.get_or_insert(None);
-    let origin = origin(&api, &caller, label, &format!("rollback to revision {revision}"));
+    let origin = origin(&api, &caller, label, &format!("as in revision {revision}"));
     let outcome = change(&api, origin, vec![entry], true).await?;
     let (caller, what) = (caller.0, "host rollback");
     tracing::info!(

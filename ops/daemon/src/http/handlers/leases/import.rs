@@ -51,7 +51,7 @@ async fn post(
         })?;
         match read {
             Some(lease) => leases.push(lease),
-            None => left_out.push(left(record.ip, record.vpn.clone(), "the lease has expired")),
+            None => left_out.push(left(record.ip, record.vpn.clone(), "it is over")),
         }
     }
     let asked: Vec<(VpnAddress, ClientKey)> =

@@ -84,7 +84,7 @@ fn lease(
     let (now, vpn, prefix) = (now.seconds(), details.vpn(), details.prefix);
     let (left, cltt) = (seconds(now, record.expires), record.cltt.unwrap_or(now).min(now));
     if left == 0 {
-        return Err("the lease has expired");
+        return Err("it is over");
     }
     let key = globals.spaces.key_of(vpn, prefix).ok_or(NO_POOL)?;
     details.valid_seconds = seconds(cltt, record.expires);
