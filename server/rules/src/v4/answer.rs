@@ -93,10 +93,10 @@ fn explanation(pending: &PendingReply, refusal: Refusal) -> Option<&'static str>
     }
     match refusal {
         Refusal::HeldByAnother => Some("the address is in use by another client"),
-        Refusal::NotYetFree => Some("the address was another client's"),
+        Refusal::NotYetFree => Some("the address is not available yet"),
         Refusal::ReservedForAnother => Some("the address is reserved for another client"),
         Refusal::Declined => Some("the address was declined"),
-        Refusal::NoPool => Some("the address is no longer given out"),
+        Refusal::NoPool => Some("the address is no longer in a pool"),
         // [H-43] The client chose this member, which can no longer promise the offered address.
         Refusal::NotOwner | Refusal::Disowned
             if pending.state == RequestState::Selecting && !pending.shared_identifier =>
