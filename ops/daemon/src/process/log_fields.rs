@@ -45,6 +45,7 @@ impl Visit for Quoting<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::process::targets;
 
     #[test]
     fn only_unquoted_values_with_spaces_are_quoted() {
@@ -52,9 +53,9 @@ mod tests {
         let log = tracing_subscriber::fmt().fmt_fields(QuotedFields).with_ansi(false);
         let log = log.without_time().with_level(false).with_target(false);
         tracing::subscriber::with_default(log.with_writer(file.reopen().unwrap()).finish(), || {
-            tracing::info!(from = %"silent (starting)", to = %"quorum", name = ?"a b", count = 1);
-            tracing::info!(cause = %"\"a\" b=\"c\"\nd");
-            tracing::info!(event = WITHOUT_MESSAGE[0], rest = %"a b");
+            tracing::info!(target: targets::SERVE, from = %"silent (starting)", to = %"quorum", name = ?"a b", count = 1);
+            tracing::info!(target: targets::SERVE, cause = %"\"a\" b=\"c\"\nd");
+            tracing::info!(target: targets::SERVE, event = WITHOUT_MESSAGE[0], rest = %"a b");
         });
         let expected = [
             r#"from="silent (starting)" to=quorum name="a b" count=1"#,
