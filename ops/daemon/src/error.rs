@@ -223,7 +223,10 @@ pub enum ServeError {
     #[error("cannot start the admin API; check `admin.listen`")]
     Admin(#[source] std::io::Error),
     /// The thread that writes the lines of `log.dhcpd` does not start.
-    #[error("cannot start the thread for `log.dhcpd`; check the service's task limit")]
+    #[error(
+        "cannot start the thread for `log.dhcpd`; check the service's task limit (`TasksMax=` \
+             in the systemd unit)"
+    )]
     DhcpdLog(#[source] std::io::Error),
     /// The process cannot receive signals.
     #[error("cannot install signal handlers")]

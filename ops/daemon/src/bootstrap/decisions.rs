@@ -49,9 +49,9 @@ pub(super) fn next_step<'c>(
     match reasons.is_empty() {
         false => Step::Wait(reasons.join("; ")),
         true if founder != me => Step::Wait(format!("{founder} has not created the cluster yet")),
-        true if !config.create => {
-            Step::Wait("no member has cluster data, and `bootstrap.create` is false".to_owned())
-        }
+        true if !config.create => Step::Wait(
+            "no member belongs to a cluster yet, and `bootstrap.create` is false".to_owned(),
+        ),
         true => Step::Create,
     }
 }

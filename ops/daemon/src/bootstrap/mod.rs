@@ -172,8 +172,8 @@ impl Bootstrap {
         let (bytes, binding) =
             called.await.map_err(|error| format!("is not responding ({})", chain(&error)))?;
         let answer = protocol::open(&bytes, |_| key, Side::Called, binding);
-        let unproven = "has a different name or secret, or does not list this member in \
-                        `bootstrap.members`";
+        let unproven = "has a different name or secret, or does not list this \
+                        member in `bootstrap.members`";
         answer.map(|(answer, _)| answer).ok_or_else(|| unproven.to_owned())
     }
 

@@ -99,7 +99,8 @@ fn describe() {
     );
     gauge(
         "leasehold_raft_settled_index",
-        "Highest index at which the Raft log on this member's disk matches the leader's log.",
+        "Index of the last Raft log entry on this member's disk that is known to match the \
+         leader's log.",
     );
     gauge("leasehold_peer_contact", "1 if the peer is reachable from this member.");
     gauge(
@@ -144,7 +145,8 @@ fn describe() {
     describe_counter!(
         "leasehold_admin_connections_closed_total",
         Unit::Count,
-        "Unauthenticated admin connections that were closed to make room for newer ones."
+        "Number of unauthenticated admin API connections that were closed to make room for newer \
+         ones."
     );
     describe_gauge!(
         "leasehold_disk_free_bytes",
@@ -180,17 +182,22 @@ fn describe() {
         "leasehold_member_can_stop",
         "1 if `leasehold cluster can-stop` reports that the member is safe to stop.",
     );
-    gauge("leasehold_member_drained", "1 if the member is drained.");
+    gauge(
+        "leasehold_member_drained",
+        "1 if the member is drained (taken out of service for \
+                                       maintenance).",
+    );
     gauge("leasehold_cluster_info", "Always 1; the label contains the cluster ID.");
     gauge(
         "leasehold_pool_size",
         "Number of addresses or delegated prefixes in a pool. The `kind` label is ipv4, ipv6 or \
          prefix, and the `name` label is the name of the subnet or the prefix pool.",
     );
-    gauge("leasehold_pool_leased", "Active leases in a pool.");
+    gauge("leasehold_pool_leased", "Number of active leases in a pool.");
     gauge(
         "leasehold_pool_available",
-        "Addresses or prefixes in a pool that are available to new clients, across all servers.",
+        "Number of addresses or prefixes in a pool that are available to new clients, across all \
+         servers.",
     );
     gauge("leasehold_addresses", "Number of leases in a pool, by state.");
     gauge(
@@ -208,7 +215,8 @@ fn describe() {
     );
     gauge(
         "leasehold_waiting_prefixes",
-        "Prefixes in a pool that are blocked by overlapping leases with a different prefix length.",
+        "Number of prefixes in a pool that cannot be delegated because they overlap leases with a \
+         different prefix length.",
     );
     // The exporter keeps one text for each name, whatever the kind of the metric.
     for (name, text) in storage::metrics::METRICS.iter().chain(replication_raft::metrics::METRICS) {

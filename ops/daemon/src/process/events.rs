@@ -93,14 +93,19 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         STOPPING,
-        "Received a signal to stop. If this member is the leader, it transfers leadership before \
+        "Received a shutdown signal. If this member is the leader, it transfers leadership before \
          stopping.",
     ),
     (
         STOPPED,
-        "Member stopped cleanly. If the process exited without logging this event, it was killed.",
+        "Member stopped cleanly. If the process exited without logging this event, the shutdown \
+         was not clean.",
     ),
-    (FAILED, "Stopping because of a fatal error. Fix the error, then start the member again."),
+    (
+        FAILED,
+        "The member is stopping because of a fatal error. Fix the error, then start the \
+              member again.",
+    ),
     (
         MEMBER_ID_CHANGED,
         "This member has a new ID and will rejoin the cluster under that ID. The `former` field is \
@@ -202,9 +207,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     (PEER_BACK, "Another member is reachable again."),
     (
         COVERAGE_NOT_STORED,
-        "Cannot save the record of which relay agents reach this server. After a restart, the \
-         server may not know that a relay agent can reach it until that relay agent forwards \
-         another request.",
+        "Cannot save the list of relay agents that forward to this server. After a restart, a \
+         relay agent may be missing from the list until it forwards another request.",
     ),
     (
         BOOTSTRAP_WAITS,
@@ -226,8 +230,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     (LEASE6_ENDED, "An IPv6 lease has ended; see `reason`. Logged only when `log.leases6 = true`."),
     (
         LEASE_BEGAN,
-        "An address was leased to a client. Logged only when `log.leases = true`. All members log \
-         the same `id` for this event.",
+        "An address was leased to a client. Logged only when `log.leases = true`. The `id` field \
+         is the same on all members, so it can be used to remove duplicates.",
     ),
     (LEASE_ENDED, "A lease has ended; see `reason`. Logged only when `log.leases = true`."),
     (
@@ -249,9 +253,9 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         TEST_VERSION_SET,
-        "LEASEHOLD_PRETEND_VERSION is set, but this variable is intended only for tests. It makes \
-         this member imitate another release, but that release may be unable to read the data \
-         that this member writes. Unset the variable.",
+        "LEASEHOLD_PRETEND_VERSION is set, but this variable is intended only for tests. The \
+         variable makes this member claim to run another release, although that release may be \
+         unable to read the data that this member writes. Unset the variable.",
     ),
     (
         "mode_changed",
@@ -261,8 +265,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "quorum_lost",
         "A member is unreachable or has stopped serving clients. The other servers will answer \
-         its clients, and will take over its free addresses once that member can no longer assign \
-         them.",
+         its clients. They will also take over its share of the free addresses, once it can no \
+         longer assign those addresses itself.",
     ),
     (
         "contact_lost",
@@ -282,8 +286,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "member_removed",
-        "A member was removed permanently. Its addresses will not be reassigned while clients may \
-         still be using them; see `cluster status`.",
+        "A member was removed permanently. The addresses that it could have leased will not be \
+         reassigned while clients may still be using them; see `cluster status`.",
     ),
     (
         "drain_done",
@@ -308,7 +312,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "member_found",
         "Another member is reachable at the address that an operator set with `leasehold cluster \
-         address`. This member will use that address until the cluster records a new one.",
+         address`. This member will use that address until a new address is recorded in the \
+         cluster's member list.",
     ),
     (
         "member_moved",
@@ -316,8 +321,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "peer_report_of_another",
-        "Dropped a status report that one member sent on behalf of another. A healthy member never \
-         does this: check what is running on the sender (the `member` field).",
+        "Dropped a status report in which the sender claimed to be a different member. A healthy \
+         member never does this: check what is running on the sender (the `member` field).",
     ),
     ("join_refused", "A join request was refused; see `reason`. Nothing was changed."),
     (
@@ -338,9 +343,9 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "version_raised",
-        "The data format was upgraded, because all members support the new version. Members can \
-         no longer be rolled back to the previous release. This is expected once, at the end of a \
-         rolling upgrade.",
+        "The cluster's data format was upgraded, because all members support the new version. \
+         Members can no longer be downgraded to the previous release. This event is expected \
+         once, at the end of a rolling upgrade.",
     ),
     (
         "clock_skew_ended",
@@ -355,8 +360,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "peer_far_away",
         "High latency: the round-trip time to another member is too high. The `millis` field \
-         shows the measured time; a cluster supports at most 200 ms. If that member is nearby, \
-         its link or CPU is overloaded.",
+         shows the measured time; a cluster supports at most 200 ms. If distance does not explain \
+         the delay, check for an overloaded link or CPU.",
     ),
     (
         "peer_refused",
@@ -387,9 +392,9 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "proposal_refused",
-        "Dropped a command from another member, because the command is not permitted or cannot be \
-         decoded; see `reason`. A healthy member never sends such a command: check what is running \
-         on the sender (the `member` field).",
+        "Dropped a Raft proposal from another member, because the proposal is not permitted or \
+         cannot be decoded; see `reason`. A healthy member never sends such a proposal: check \
+         what is running on the sender (the `member` field).",
     ),
     ("snapshot_refused", "Cannot install a snapshot; see `reason`. The leader will send it again."),
     (
@@ -416,13 +421,13 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "interface_not_serving",
-        "Not serving clients on this interface; see `reason`. The reason is `absent`, `down`, \
-         `no_carrier`, `not_ethernet`, `no_address`, or an operating system error. Service resumes \
-         automatically when the cause is fixed.",
+        "Not serving clients on this interface. The `reason` field is `absent`, `down`, \
+         `no_carrier`, `not_ethernet`, `no_address`, or an operating system error. Service \
+         resumes automatically when the cause is fixed.",
     ),
     (
         "interface_addresses_changed",
-        "This interface's addresses have changed, so its clients may now be served from a \
+        "This interface's addresses have changed, so clients on its link may now be served from a \
          different subnet.",
     ),
     (
@@ -504,7 +509,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "drain_ended",
-        "Drain ended: the member is taking back its share of the clients and free addresses.",
+        "The member is no longer drained, and is taking back its share of the clients and free \
+         addresses.",
     ),
     (
         "drain_given_up",
@@ -514,7 +520,7 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "promotion_failed",
         "A member has caught up, but could not be promoted to voter. The leader will retry. If \
-         this repeats, check the connectivity between the members with `cluster status`.",
+         this keeps happening, check the connectivity between the members with `cluster status`.",
     ),
     (
         "voters_not_reduced",
@@ -579,17 +585,18 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "serving_without_partner",
         "This server is serving clients without its partner. The partner has been unreachable \
-         since this process started (or resumed after being paused), and there is no evidence \
-         that the partner is running. This server grants only short leases and pings addresses \
-         before offering them. Start or reconnect the partner.",
+         since this process started (or resumed after being paused), and does not appear to be \
+         running. This server grants only short leases and pings addresses before offering them. \
+         Start or reconnect the partner.",
     ),
     (
         "partner_may_serve",
         "The partner may be serving clients independently of this server; the `sign` field shows \
-         the evidence. If the evidence came from the partner itself, this server will stop \
-         serving clients when its time limit for running without a quorum expires. If the \
-         evidence came from client messages, this server continues to renew leases, but may stop \
-         assigning new addresses. Run `leasehold status` for the next step.",
+         how this was detected. If the partner itself responded (`peer_port` or `dhcp_address`), \
+         this server will stop serving clients when its time limit for running without a quorum \
+         expires. If only client messages suggest that the partner is active, this server \
+         continues to renew leases, but may stop assigning new addresses. Run `leasehold status` \
+         for the next step.",
     ),
     (
         "store_damaged",
@@ -612,10 +619,10 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "history_end_lost",
-        "The lease history lost its most recent writes, although they had been synced to disk; \
-         the `writes` field shows how many were lost. The member replays them from its Raft log. \
-         If the member was under heavy load, events from the last minute may be missing. Check \
-         the disk.",
+        "The most recent writes to the lease history are missing, although they had been synced \
+         to disk; the `writes` field shows how many were lost. The member replays the lost writes \
+         from its Raft log. If the member was under heavy load, events from the last minute may \
+         be missing. Check the disk.",
     ),
     (
         "store_damage_kept",
@@ -625,10 +632,10 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "rebuild_waits",
-        "The member has replaced damaged files, and will not serve clients until the members \
-         listed in this event respond. Start those members. If they are permanently lost and the \
-         rest of the cluster has a quorum, run `cluster rejoin`. If they are permanently lost and \
-         there is no quorum, run `cluster partner-down`.",
+        "The member is recovering from damaged files, and will not serve clients until the \
+         members listed in this event respond. Start those members. If they are permanently lost \
+         and the rest of the cluster has a quorum, run `cluster rejoin`. If they are permanently \
+         lost and there is no quorum, run `cluster partner-down`.",
     ),
     (
         "journal_lost",
@@ -640,7 +647,8 @@ pub const EVENTS: &[(&str, &str)] = &[
         "addresses_kept_back",
         "Address allocation is suspended until any leases missing from the damaged log have \
          expired. The `seconds` field shows how long this will take. Until then, this server will \
-         not assign addresses to new clients, and no server will reuse an address.",
+         not assign addresses to new clients, and no server will reassign an address to a \
+         different client.",
     ),
     (
         "leases_lost",
@@ -661,7 +669,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "new_epoch_prepared",
-        "Preparing to run as the cluster's only server after `cluster partner-down`.",
+        "Partner-down was declared, and this member is preparing to run as the cluster's only \
+         server.",
     ),
     (
         "partner_down_not_applied",
@@ -674,10 +683,14 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "leases_handed_over",
-        "This rejoining member has transferred all the leases from its old data to the cluster. \
-         The old data is no longer needed.",
+        "This rejoining member has transferred all the leases from its previous database to the \
+         cluster. That database is no longer needed.",
     ),
-    ("hand_over_refused", "Refused a lease transfer from another member; see `reason`."),
+    (
+        "hand_over_refused",
+        "Refused the leases that a rejoining member tried to transfer to the \
+                           cluster; see `reason`.",
+    ),
     (
         "secret_unreadable",
         "A secret in the configuration cannot be decrypted and is ignored. The cluster was \
@@ -710,8 +723,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "predecessor_removed",
         "A reinstalled machine has joined with the name and address of an unreachable member, so \
-         the old member was removed. The old member's free addresses will not be assigned until \
-         the MCLT has passed.",
+         the old member was removed. The old member's share of the free addresses will not be \
+         assigned until the MCLT has passed.",
     ),
     (
         "drain_suspended",
@@ -721,8 +734,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "drain_resumed",
-        "This server is running again, so the server that temporarily took over its clients is \
-         being drained again.",
+        "This server is back in service. The drained server that temporarily took over its \
+         clients is returning to the drained state.",
     ),
     (
         "peer_report_malformed",

@@ -115,7 +115,7 @@ impl<'e> Stop<'e> {
         }
         let is_merging = reason.as_deref() == Some(SilentReason::Returning.as_str());
         (is_server && (is_merging || *mode == Some(MemberMode::Isolated))).then(|| {
-            let title = format!("{name} may have leases that no other member has");
+            let title = format!("{name} may have leases that have not been replicated yet");
             obstacle(
                 ObstacleKind::UnmergedLeases,
                 title,

@@ -56,7 +56,7 @@ fn missing_family(name: &str, section: &String, evidence: &Evidence) -> ServiceP
     let lacks =
         |id| evidence.findings.get(&id).is_some_and(|it| it.missing_sections.contains(section));
     let (severity, detail) = match evidence.allocating().all(|server| lacks(server.id)) {
-        true => (Critical, "No server is answering clients in these subnets."),
+        true => (Critical, "No server is answering clients in the affected subnets."),
         false => (
             Warning,
             "Clients that this server would normally answer must wait until another server takes \
@@ -121,9 +121,9 @@ fn pool(pool: &PoolTrend, evidence: &Evidence) -> Option<ServiceProblem> {
         vpn: pool.vpn.clone(),
         ..found
     };
-    let advice = "Enlarge the pool, or shorten the lease time if many of its clients have left \
-                  the network. `leasehold wait list` shows the addresses that cannot be \
-                  reassigned yet.";
+    let advice = "Enlarge the pool, or shorten the lease time if many clients have left the \
+                  network. `leasehold wait list` shows the addresses that cannot be reassigned \
+                  yet.";
     if *free == 0 {
         let title = format!("{name} has no free addresses in {range}");
         let detail = "New clients cannot get an address from this pool. Existing leases are not \
@@ -156,13 +156,13 @@ fn pool6(usage: &PoolUsage6) -> Option<ServiceProblem> {
     let mut detail = format!("Available to new clients: {free} of {size}.");
     if *waiting > 0 {
         detail += &format!(
-            " {waiting} prefixes are blocked until overlapping leases with a different prefix \
-             length expire."
+            " {waiting} prefix(es) cannot be delegated until overlapping leases with a different \
+             prefix length expire."
         );
     }
     let advice = "Add a pool. If many clients have left the network, you can instead shorten the \
-                  valid lifetime or the time for which expired prefixes are kept for their \
-                  subscribers (`hold`).";
+                  valid lifetime or the `hold` time, during which an expired prefix stays \
+                  reserved for its previous subscriber.";
     let found = problem(kind, severity, title, detail, advice);
     Some(ServiceProblem {
         subnet: subnet.map(ToString::to_string),
@@ -210,7 +210,8 @@ fn sockets(name: &str, findings: &Findings) -> Vec<ServiceProblem> {
             ProblemKind::Link,
             Warning,
             format!("{name} is not serving clients on {interface} (`{reason}`)"),
-            "Clients on that link are served only if another server is attached to it.",
+            "Clients on this interface's link are served only if another server is attached to \
+             the same link.",
             format!(
                 "Bring {interface} up, and check that it has a carrier and {address}. No restart \
                  is needed."

@@ -54,8 +54,9 @@ pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
             Critical,
             "This member is waiting to bootstrap".to_owned(),
             format!("The member is not serving clients: {reason}."),
-            "Fix the reported problem. All members listed in `[bootstrap]` must be running with \
-             the same member list and secret. The bootstrap will then continue automatically.",
+            "Fix the problem that is blocking the bootstrap. All members listed in `[bootstrap]` \
+             must be running with the same member list and secret. The bootstrap will then \
+             continue automatically.",
         )];
     }
     if cluster.cluster.is_none() {
@@ -149,8 +150,9 @@ fn isolated(member: &Member, evidence: &Evidence) -> ServiceProblem {
     let cluster = &evidence.cluster;
     let advice = match cluster.members.iter().all(|other| other.contact) {
         true => {
-            "Check the members for high load and slow disks. The server will return to normal \
-             service automatically."
+            "This is normal for a moment after a member stops. If the problem persists, check the \
+             members for high load and slow disks. The server will return to normal service \
+             automatically."
         }
         false => PARTNER_DOWN,
     };
@@ -183,12 +185,11 @@ fn silent(member: &Member, evidence: &Evidence) -> ServiceProblem {
 fn with_sign(mut found: ServiceProblem, member: &Member, evidence: &Evidence) -> ServiceProblem {
     if let Some(sign) = evidence.findings.get(&member.id).and_then(|it| it.sign.as_ref()) {
         found.detail += &format!(
-            " There is evidence that this server's partner is serving clients independently \
-             (`{sign}`)."
+            " This server's partner appears to be serving clients independently (`{sign}`)."
         );
         if [Sign::OtherServerChosen, Sign::UnknownLease].iter().any(|it| it.as_str() == sign) {
-            found.detail += " The only evidence is a client message, so this server continues to \
-                             renew leases. If clients on three different subscriber lines send \
+            found.detail += " So far, only client messages suggest this, so this server continues \
+                             to renew leases. If clients on three different subscriber lines send \
                              such messages, this server will stop assigning new addresses until \
                              the partner is reachable or this server restarts.";
         }
@@ -221,7 +222,7 @@ fn contact(member: &Member, evidence: &Evidence) -> Option<ServiceProblem> {
             Warning,
             format!("{name} has been unreachable{}", since.unwrap_or_default()),
             detail + " If another member also fails, clients may lose service.",
-            "Make sure that the member's machine and the leasehold service are running. The \
+            "Make sure that the member's machine is up and the leasehold service is running. The \
              member will then catch up automatically.",
         ));
     }
@@ -231,8 +232,8 @@ fn contact(member: &Member, evidence: &Evidence) -> Option<ServiceProblem> {
             ProblemKind::OneWay,
             Notice,
             format!("{from} can connect to {to}, but {to} cannot connect to {from}"),
-            "Clients are not affected, but the connection between the two members is less \
-             resilient.",
+            "Clients are not affected, but if the connection drops, only one of the two members \
+             can reestablish it.",
             format!(
                 "Make sure that firewall rules and routing allow {to} to reach the peer port on \
                  {from}."
@@ -276,8 +277,8 @@ fn drained(member: &Member, evidence: &Evidence) -> Option<ServiceProblem> {
         ProblemKind::Drained,
         Notice,
         format!("{} is out of service", member.name),
-        "The server was drained for maintenance. Until it is back, the failure of another server \
-         may cause an outage.",
+        "The server was drained for maintenance. Until it returns to service, the failure of \
+         another server may cause an outage.",
         format!("{advice}, run `leasehold cluster undrain {}`.", member.id),
     ))
 }

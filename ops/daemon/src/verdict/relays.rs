@@ -23,8 +23,8 @@ pub(super) fn problems(evidence: &Evidence) -> impl Iterator<Item = ServiceProbl
     let (unserved, exposed): (Vec<&Relay>, Vec<&Relay>) = uncovered.partition(is_unserved);
     let unserved = first_of(&unserved).map(|relays| {
         let title = format!("{relays} is not reaching any server that is in service");
-        let detail = "Clients on that network cannot get a lease. `leasehold cluster relays` shows \
-                      which servers each relay agent reaches.";
+        let detail = "Clients on the affected network cannot get a lease. `leasehold cluster \
+                      relays` shows which servers each relay agent reaches.";
         let advice = unserved[0].advice(cluster);
         let found = problem(ProblemKind::Unserved, Critical, title, detail, advice);
         ServiceProblem { reason: Some("relay_not_covered".to_owned()), ..found }
@@ -34,8 +34,8 @@ pub(super) fn problems(evidence: &Evidence) -> impl Iterator<Item = ServiceProbl
             Some(server) => format!("{relays} reaches only {server}"),
             None => format!("{relays} reaches at most one server"),
         };
-        let detail = "Clients on that network have no failover. `leasehold cluster relays` shows \
-                      which servers each relay agent reaches.";
+        let detail = "Clients on the affected network have no failover. `leasehold cluster \
+                      relays` shows which servers each relay agent reaches.";
         problem(ProblemKind::RelayCoverage, Warning, title, detail, exposed[0].advice(cluster))
     });
     unserved.into_iter().chain(exposed)

@@ -53,7 +53,7 @@ pub(crate) async fn admit(
     let admitted = admitted.and_then(|caller| match &caller.label {
         Some(label) if !gate.admits_limited => Err(ApiError::OutsideLabel {
             label: label.clone(),
-            reason: "this call can affect other subnets".to_owned(),
+            reason: "this call can affect other subnets as well".to_owned(),
         }),
         _ => Ok(caller),
     });

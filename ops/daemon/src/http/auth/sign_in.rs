@@ -46,7 +46,7 @@ pub(crate) fn routes() -> Vec<Route> {
         )
         .returns::<SignedInUser>()
         .route(Read, begin),
-        Operation::put(SIGN_IN_PATH, "Signs in to the console with a one-time link")
+        Operation::put(SIGN_IN_PATH, "Signs in to the console using a one-time link")
             .body::<OpenedLink>()
             .returns::<SignedInUser>()
             .refuses(&[401])
@@ -54,7 +54,7 @@ pub(crate) fn routes() -> Vec<Route> {
         Operation::delete(SIGN_IN_PATH, "Signs out of the console and deletes the session cookie")
             .returns_nothing()
             .public_route(end),
-        Operation::post(SIGN_IN_LINK_PATH, "Creates a one-time sign-in link")
+        Operation::post(SIGN_IN_LINK_PATH, "Creates a one-time link for signing in to the console")
             .returns::<SignInLink>()
             .route(Read, make_link),
     ];

@@ -47,10 +47,10 @@ struct HistoryQuery {
     /// The client identifier in hexadecimal.
     #[serde(alias = "client-id")]
     client_id: Option<String>,
-    /// The Circuit ID (option 82), as text or as hexadecimal with a `0x` prefix.
+    /// The circuit ID (option 82), as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "circuit-id")]
     circuit_id: Option<String>,
-    /// The Remote ID (option 82), as text or as hexadecimal with a `0x` prefix.
+    /// The remote ID (option 82), as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "remote-id")]
     remote_id: Option<String>,
     /// The host name that the client sent.
@@ -76,10 +76,10 @@ struct History6Query {
     duid: Option<String>,
     /// The MAC address, in any common notation.
     mac: Option<String>,
-    /// The Interface-Id, as text or as hexadecimal with a `0x` prefix.
+    /// The interface ID, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "circuit-id")]
     circuit_id: Option<String>,
-    /// The Remote-ID without its enterprise number, as text or as hexadecimal with a `0x` prefix.
+    /// The remote ID without its enterprise number, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "remote-id")]
     remote_id: Option<String>,
     /// The host name that the client sent.

@@ -24,7 +24,7 @@ const POOLS_MAX: usize = 10;
 const QUESTION_TIMEOUT: Duration = Duration::from_millis(700);
 
 pub(super) fn routes() -> Vec<Route> {
-    let summary = "Reports whether all clients are being served, and lists current problems";
+    let summary = "Reports whether all clients are being served and lists current problems";
     vec![Operation::get(PROBLEMS_PATH, summary).returns::<Verdict>().route(Read, show)]
 }
 

@@ -54,10 +54,10 @@ struct SubscriberQuery {
     mac: Option<String>,
     /// The DUID in hexadecimal.
     duid: Option<String>,
-    /// The Circuit ID or Interface-Id, as text or as hexadecimal with a `0x` prefix.
+    /// The circuit ID or interface ID, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "circuit-id")]
     circuit_id: Option<String>,
-    /// The Remote ID, as text or as hexadecimal with a `0x` prefix.
+    /// The remote ID, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "remote-id")]
     remote_id: Option<String>,
 }

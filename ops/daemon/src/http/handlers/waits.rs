@@ -55,8 +55,8 @@ pub(super) fn routes() -> Vec<Route> {
         .route(Read, list::<true>),
         Operation::post(
             RESUME_PATH,
-            "Resumes assigning the addresses that were withheld after a server failure or a \
-             restore from backup",
+            "Resumes assigning addresses that were withheld after a server failure or a restore \
+             from backup",
         )
         .body::<Resume>()
         .returns::<WaitPage>()

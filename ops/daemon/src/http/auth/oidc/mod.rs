@@ -114,8 +114,12 @@ impl SingleSignOn {
     ) -> Result<T, ApiError> {
         let unusable = |reason: &str| ApiError::ProviderUnusable { reason: reason.to_owned() };
         let place = self.places.take(caller.ip());
-        let place = place
-            .ok_or_else(|| unusable("too many sign-ins are waiting for the identity provider"))?;
+        let place = place.ok_or_else(|| {
+            unusable(
+                "too many sign-ins are waiting for the identity provider to \
+                                     respond",
+            )
+        })?;
         let this = Arc::clone(self);
         let result = blocking(move || {
             // The thread goes on if the caller closes its connection, so it holds the place.
@@ -146,10 +150,14 @@ impl SingleSignOn {
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::post(SIGN_IN_OIDC_PATH, "Starts single sign-on for a browser and sets a cookie")
-            .returns::<ProviderPage>()
-            .refuses(&[403, 404, 503])
-            .public_route(begin),
+        Operation::post(
+            SIGN_IN_OIDC_PATH,
+            "Starts single sign-on, and sets a cookie that ties \
+                                            the sign-in attempt to the browser",
+        )
+        .returns::<ProviderPage>()
+        .refuses(&[403, 404, 503])
+        .public_route(begin),
         Operation::put(
             SIGN_IN_OIDC_PATH,
             "Completes single sign-on using the identity provider's authorization code",

@@ -47,10 +47,14 @@ pub(super) fn routes() -> Vec<Route> {
             .returns_text(200, "application/octet-stream", "The backup file")
             .refuses(CHANGE)
             .route(Admin, send),
-        Operation::post(BACKUP_REPORT_PATH, "Records a successful backup in the metrics")
-            .body::<BackupReport>()
-            .returns_nothing()
-            .route(Admin, record),
+        Operation::post(
+            BACKUP_REPORT_PATH,
+            "Reports a successful backup, which updates the \
+                                             metric for the time of the last backup",
+        )
+        .body::<BackupReport>()
+        .returns_nothing()
+        .route(Admin, record),
     ]
 }
 

@@ -53,7 +53,7 @@ pub(super) fn routes() -> Vec<Route> {
             .route(Read, show),
         Operation::post(
             ADDRESS_PATH,
-            "Updates the address at which this member contacts another member",
+            "Sets the address that this member uses to reach another member",
         )
         .body::<NewAddress>()
         .returns::<Cluster>()

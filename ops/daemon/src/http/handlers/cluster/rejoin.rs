@@ -19,8 +19,7 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         Operation::post(
             REJOIN_PATH,
-            "Starts or continues the process of adding this member back to a cluster with a new \
-             member ID",
+            "Rejoins a cluster under a new member ID, or continues a rejoin that is in progress",
         )
         .body::<Rejoin>()
         .returns::<RejoinStep>()

@@ -79,7 +79,7 @@ pub(super) fn confine(
         };
         if let Some(class) = settings.classes.iter().find(is_joined) {
             return refuse(format!(
-                "class {} has an address limit that is shared by all subnets",
+                "class {} has an address limit that applies across all subnets",
                 class.name
             ));
         }

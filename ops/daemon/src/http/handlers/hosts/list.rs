@@ -38,16 +38,16 @@ struct HostQuery {
     /// The client identifier in hexadecimal.
     #[serde(alias = "client_id")]
     client_id: Option<String>,
-    /// The Circuit ID (option 82), as text or as hexadecimal with a `0x` prefix.
+    /// The circuit ID (option 82), as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "circuit_id")]
     circuit_id: Option<String>,
-    /// The Remote ID (option 82), as text or as hexadecimal with a `0x` prefix.
+    /// The remote ID (option 82), as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "remote_id")]
     remote_id: Option<String>,
-    /// The Subscriber ID (option 82), as text or as hexadecimal with a `0x` prefix.
+    /// The subscriber ID (option 82), as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "subscriber_id")]
     subscriber_id: Option<String>,
-    /// The Relay ID (option 82), as text or as hexadecimal with a `0x` prefix.
+    /// The relay ID (option 82), as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "relay_id")]
     relay_id: Option<String>,
     /// The DUID in hexadecimal.

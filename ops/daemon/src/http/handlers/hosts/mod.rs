@@ -231,7 +231,7 @@ pub(crate) async fn change(
             match ops_config::changed_host(entry, globals, |name| view.hosts().get(name).cloned()) {
                 Err(_) if wrong.len() == PROBLEMS_LEN_MAX => {
                     wrong.push(format!(
-                        "there are further invalid hosts; only the first {PROBLEMS_LEN_MAX} are \
+                        "there are more invalid hosts; only the first {PROBLEMS_LEN_MAX} are \
                          listed"
                     ));
                     break;
@@ -296,7 +296,8 @@ fn replaced(version: Option<&str>, epoch: u64) -> Option<Result<ReplacedHost, Ap
         Some((of, index)) if of == epoch => Ok(ReplacedHost::Version(index)),
         Some(_) => Err(ApiError::Refused(Refusal::HostChanged)),
         None => Err(bad_request(format!(
-            "`{version}` is not a valid version; send the version that the API returned"
+            "`{version}` is not a valid version; send the version that the API returned when you \
+             read the host"
         ))),
     })
 }

@@ -45,16 +45,16 @@ struct LeaseQuery {
     /// The client identifier in hexadecimal.
     #[serde(alias = "client-id")]
     client_id: Option<String>,
-    /// The Remote ID (option 82), as text or as hexadecimal with a `0x` prefix.
+    /// The remote ID (option 82), as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "remote-id")]
     remote_id: Option<String>,
-    /// The Circuit ID (option 82), as text or as hexadecimal with a `0x` prefix.
+    /// The circuit ID (option 82), as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "circuit-id")]
     circuit_id: Option<String>,
-    /// The Subscriber ID (option 82), as text or as hexadecimal with a `0x` prefix.
+    /// The subscriber ID (option 82), as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "subscriber-id")]
     subscriber_id: Option<String>,
-    /// The Relay ID (option 82), as text or as hexadecimal with a `0x` prefix.
+    /// The relay ID (option 82), as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "relay-id")]
     relay_id: Option<String>,
     /// Return only leases whose client host name starts with this text. The match is

@@ -43,16 +43,16 @@ struct Lease6Query {
     duid: Option<String>,
     /// The MAC address, in any common notation.
     mac: Option<String>,
-    /// The Interface-Id, as text or as hexadecimal with a `0x` prefix.
+    /// The interface ID, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "circuit-id")]
     circuit_id: Option<String>,
-    /// The Remote-ID without its enterprise number, as text or as hexadecimal with a `0x` prefix.
+    /// The remote ID without its enterprise number, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "remote-id")]
     remote_id: Option<String>,
-    /// The Subscriber-ID, as text or as hexadecimal with a `0x` prefix.
+    /// The subscriber ID, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "subscriber-id")]
     subscriber_id: Option<String>,
-    /// The Relay-ID, as text or as hexadecimal with a `0x` prefix.
+    /// The relay ID, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "relay-id")]
     relay_id: Option<String>,
     /// Return only leases whose client host name starts with this text. The match is

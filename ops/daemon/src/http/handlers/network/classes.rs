@@ -30,7 +30,7 @@ struct PlaceQuery {
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 pub(super) struct RemoveQuery {
-    /// Remove the object only if its current version matches this value.
+    /// Delete the resource only if its current version matches this value.
     pub(super) version: Option<String>,
 }
 

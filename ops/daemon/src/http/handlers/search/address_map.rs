@@ -25,7 +25,7 @@ use utoipa::IntoParams;
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct MapQuery {
-    /// The prefix to map: a whole subnet, or a smaller block within a subnet.
+    /// The prefix to map: a whole subnet, or a more specific prefix within a subnet.
     prefix: String,
     /// The VPN that the subnet belongs to. The default is the global address space.
     vpn: Option<String>,
@@ -34,7 +34,7 @@ struct MapQuery {
 pub(super) fn route() -> Route {
     Operation::get(
         ADDRESS_MAP_PATH,
-        "Divides a subnet into blocks, and returns the number of addresses in each state per block",
+        "Divides a subnet into address ranges, and counts each range's addresses by state",
     )
     .query::<MapQuery>()
     .returns::<AddressCellPage>()

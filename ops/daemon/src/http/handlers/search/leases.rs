@@ -31,7 +31,7 @@ const SUB_OPTIONS: [u8; 3] = [1, 2, 6];
 #[serde(deny_unknown_fields, default)]
 struct LeaseSearch {
     /// Search terms, each of which must occur in the lease's address, MAC address, vendor, host
-    /// name, vendor class, client identifier, Circuit ID, Remote ID or Subscriber-ID.
+    /// name, vendor class, client identifier, circuit ID, remote ID or subscriber ID.
     text: String,
     /// Return only addresses in this prefix.
     subnet: Option<String>,

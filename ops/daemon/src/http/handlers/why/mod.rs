@@ -50,13 +50,13 @@ struct WhyQuery {
     /// The client identifier in hexadecimal.
     #[serde(alias = "client-id")]
     client_id: Option<String>,
-    /// The Circuit ID (option 82), as text or as hexadecimal with a `0x` prefix.
+    /// The circuit ID (option 82), as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "circuit-id")]
     circuit_id: Option<String>,
-    /// The Remote ID (option 82), as text or as hexadecimal with a `0x` prefix.
+    /// The remote ID (option 82), as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "remote-id")]
     remote_id: Option<String>,
-    /// The Subscriber ID (option 82), as text or as hexadecimal with a `0x` prefix.
+    /// The subscriber ID (option 82), as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "subscriber-id")]
     subscriber_id: Option<String>,
     /// An address that the client holds or has requested.

@@ -27,11 +27,11 @@ struct Why6Query {
     mac: Option<String>,
     /// The DUID in hexadecimal.
     duid: Option<String>,
-    /// The Interface-Id, as text or as hexadecimal with a `0x` prefix.
+    /// The interface ID, as text or as hexadecimal with a `0x` prefix.
     circuit_id: Option<String>,
-    /// The Remote-ID without its enterprise number, as text or as hexadecimal with a `0x` prefix.
+    /// The remote ID without its enterprise number, as text or as hexadecimal with a `0x` prefix.
     remote_id: Option<String>,
-    /// The Subscriber-ID, as text or as hexadecimal with a `0x` prefix.
+    /// The subscriber ID, as text or as hexadecimal with a `0x` prefix.
     subscriber_id: Option<String>,
     /// An address that the client holds or has requested, or an address within its delegated
     /// prefix.
