@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 /// The CA certificate of the admin port.
 pub const AUTHORITY_PATH: &str = "/v1/cluster/authority";
 
-/// A key or certificate that a member uses to authenticate itself on one of its ports.
+/// A TLS certificate or public key that identifies a cluster member.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Certificate {
     /// The ID of the member that uses the key or certificate.
@@ -21,8 +21,8 @@ pub struct Certificate {
     /// The path to the certificate file; null if the cluster issues and renews the certificate
     /// itself.
     pub file: Option<String>,
-    /// The SHA-256 fingerprint of the member's pinned public key. Null if the key is not pinned, in
-    /// which case it may change when the certificate is renewed.
+    /// The SHA-256 fingerprint of the member's pinned public key; null if the key is not pinned. An
+    /// unpinned key may change when the certificate is renewed.
     pub key: Option<String>,
 }
 
@@ -44,6 +44,6 @@ pub struct NewAuthorityNames {
 pub struct AuthorityNames {
     /// The DNS names that have been added to the cluster CA's name constraints.
     pub added: Vec<String>,
-    /// The hostnames of this member that are missing from its TLS certificate.
+    /// Any of this member's hostnames that its TLS certificate does not cover.
     pub lacking: Vec<String>,
 }

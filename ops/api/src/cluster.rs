@@ -52,9 +52,9 @@ pub struct Cluster {
     /// True while the member is rebuilding its damaged files using data from the other members.
     #[serde(default)]
     pub rebuilding: bool,
-    /// If the member has lost lease records because of file corruption, it temporarily stops
-    /// assigning addresses that might be in use. This field is the end of that period, as a Unix
-    /// timestamp; null if no such period is in effect.
+    /// When the member will resume normal address assignment after losing lease records to file
+    /// corruption, as a Unix timestamp. Until then, the member does not assign addresses that might
+    /// be in use. Null if assignment is not restricted.
     #[serde(default)]
     pub keeps_back_until: Option<u64>,
     /// The leader's member ID; null if there is no leader.
@@ -67,8 +67,8 @@ pub struct Cluster {
     pub committed_index: u64,
     /// The index of the last Raft log entry that was applied to the lease database.
     pub applied_index: u64,
-    /// The index of the last Raft log entry that the member has stored on disk and that is known to
-    /// match the leader's log.
+    /// The highest index up to which the member's on-disk Raft log is known to match the leader's
+    /// log.
     pub settled_index: u64,
     /// The revision number of the active configuration.
     pub config_revision: u64,
@@ -87,16 +87,16 @@ pub struct Cluster {
     pub conflicts: u64,
     /// All members of the cluster.
     pub members: Vec<Member>,
-    /// The servers that have been removed from the cluster and whose addresses cannot be reassigned
-    /// yet.
+    /// The servers that have been removed from the cluster but whose share of the pool addresses
+    /// cannot be reused yet.
     pub removed: Vec<Removed>,
-    /// The active hold-downs (periods during which addresses are withheld from clients), including
-    /// any that apply only to the responding member. Hold-downs on individual addresses are not
-    /// listed.
+    /// The groups of addresses that are temporarily withheld from clients to prevent duplicate
+    /// assignments, either throughout the cluster or only on the responding member. Addresses that
+    /// are withheld individually are not listed.
     #[serde(default)]
     pub waits: Vec<Wait>,
-    /// How long a server's addresses would be withheld from clients if that server were removed
-    /// from the cluster now, in seconds.
+    /// If a server were removed from the cluster now, the number of seconds before the remaining
+    /// servers could reuse its share of the pool addresses.
     pub removal_wait_seconds: u64,
     /// A member ID that has never been used and can be assigned to a new member.
     pub next_id: u64,
@@ -109,8 +109,8 @@ pub struct Cluster {
     pub certificates: Vec<Certificate>,
 }
 
-/// A removed server whose addresses cannot be reassigned yet, because clients may still be using
-/// leases that it granted.
+/// A server that was removed from the cluster. Its share of the pool addresses cannot be reused
+/// yet, because clients may still hold leases from this server.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Removed {
     /// The removed server's member ID. IDs are never reused.
@@ -119,7 +119,8 @@ pub struct Removed {
     pub name: String,
     /// When the server was removed, as a Unix timestamp.
     pub removed: u64,
-    /// When the removed server's addresses can be reassigned, as a Unix timestamp.
+    /// When the remaining servers can start assigning the removed server's share of the pool
+    /// addresses, as a Unix timestamp.
     pub waits_until: u64,
 }
 
@@ -143,20 +144,20 @@ pub struct Member {
     pub voter: bool,
     /// True if this member is reachable from the member that handled the API request.
     pub contact: bool,
-    /// True if the member that handled this API request can connect to the member described by this
-    /// entry.
+    /// Outbound connectivity: true if the member that answered this API request can connect to the
+    /// listed member.
     pub hears: bool,
-    /// True if the member described by this entry can connect to the member that handled this API
-    /// request.
+    /// Inbound connectivity: true if the listed member can connect to the member that answered this
+    /// API request.
     pub heard: bool,
     /// The number of seconds since a message was last received from this member. Null if no message
     /// has been received since startup, or if this is the member that handled the API request.
     pub heard_seconds_ago: Option<u64>,
-    /// The IDs of the members that are running but cannot connect to this member's peer address. If
-    /// any of them is a voter, this member cannot be promoted to voter.
+    /// The IDs of the running members that cannot connect to this member's peer address. This
+    /// member cannot become a Raft voter while the list contains a voter.
     pub unreached_from: Vec<u64>,
-    /// The index of the last Raft log entry that the member has stored on disk and that is known to
-    /// match the leader's log.
+    /// The highest index up to which the member's on-disk Raft log is known to match the leader's
+    /// log.
     pub settled_index: u64,
     /// The member's replication lag in log entries; null if the responding member is not the
     /// leader.
@@ -165,8 +166,8 @@ pub struct Member {
     pub clock_skew_seconds: Option<f64>,
     /// The round-trip time to the member, in seconds.
     pub round_trip_seconds: Option<f64>,
-    /// The throughput measured during the most recent slow transfer from this member, in bits per
-    /// second; null if no slow transfer was detected in the last hour.
+    /// The measured throughput of the network link from this member, in bits per second. Reported
+    /// only if the link was found to be slow within the last hour; otherwise null.
     pub slow_link_bits_per_second: Option<u64>,
     /// The number of free addresses that the server can assign.
     pub free_addresses: u64,
@@ -184,16 +185,16 @@ pub struct Member {
     pub reads_version: Option<u8>,
     /// The member's software version, such as 0.2.0; null if the member is unreachable.
     pub release: Option<String>,
-    /// The progress made in draining the member for maintenance; null if the member is neither
-    /// draining nor drained.
+    /// The progress of draining the member (moving its work to the other servers before
+    /// maintenance); null if the member is neither draining nor drained.
     pub drain: Option<Drain>,
     /// True if the member is drained and will return to service automatically after its next
     /// restart; omitted otherwise.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub drained_until_restart: bool,
-    /// If this drained member has temporarily returned to service because another server was shut
-    /// down, this field contains that server's ID. The member is drained again after that server
-    /// restarts.
+    /// The ID of the stopped server that this member is covering for, if any. A member that was
+    /// drained for maintenance resumes serving clients when another server shuts down, and returns
+    /// to the drained state when the stopped server restarts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub drain_suspended_by: Option<u64>,
 }
@@ -248,10 +249,10 @@ impl From<Role> for MemberRole {
 pub struct Drain {
     /// True if the member can be stopped without affecting clients.
     pub done: bool,
-    /// True if the member is still the leader.
+    /// True if the member being drained is still the Raft leader.
     pub leads: bool,
-    /// The number of client hash buckets (used for load balancing) that are still assigned to the
-    /// server being drained.
+    /// The number of load-balancing hash buckets that are still assigned to the server being
+    /// drained. Each client is hashed to one of 256 buckets.
     pub buckets: u64,
     /// The number of free addresses that the server being drained has not yet handed over to the
     /// other servers.
@@ -259,10 +260,10 @@ pub struct Drain {
     /// The number of free addresses that are being transferred from the draining server to the
     /// other servers.
     pub moving_addresses: u64,
-    /// The number of other servers that have not yet confirmed the transfer of addresses from the
-    /// draining member.
+    /// The number of other servers that have not yet acknowledged the handover of free addresses
+    /// from the server being drained.
     pub unsettled_members: u64,
-    /// True if the other reachable members need this member's vote to form a quorum.
+    /// True if stopping the member being drained would leave the cluster without a quorum.
     pub vote_needed: bool,
 }
 
@@ -281,20 +282,19 @@ pub struct Join {
 pub struct Joined {
     /// The current cluster status, as seen by the responding member.
     pub cluster: Cluster,
-    /// The result of transferring the member's leases to the cluster. Set only if the member had
-    /// been dropped from the cluster because partner-down was declared or a backup was restored. In
-    /// that case, the request transfers the member's leases but does not add the member to the
-    /// cluster.
+    /// The result of transferring a former member's leases to the cluster. Set only if the member
+    /// was removed from the cluster by a partner-down declaration or a restore from backup. For
+    /// such a member, a join request only transfers the leases; it does not restore membership.
     pub handed_over: Option<HandedOver>,
 }
 
-/// The result of transferring a former member's leases to the cluster.
+/// The result of transferring leases to the cluster from a former member that is rejoining it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HandedOver {
     /// The number of lease records that the cluster accepted from the rejoining member.
     pub records: u64,
-    /// The number of leases transferred from the rejoining member whose addresses the cluster had
-    /// already assigned to other clients.
+    /// The number of transferred leases that conflict with leases that the cluster had already
+    /// granted to other clients.
     pub conflicts: u64,
 }
 
@@ -315,8 +315,8 @@ pub struct DrainRequest {
     pub force: bool,
 }
 
-/// The request body for `POST /v1/cluster/transfer`, `POST /v1/cluster/undrain` and
-/// `POST /v1/cluster/remove`. In an undrain request, `member` may be null.
+/// The request body for `POST /v1/cluster/transfer`, `POST /v1/cluster/undrain` and `POST
+/// /v1/cluster/remove`. The `member` field may be null only for `POST /v1/cluster/undrain`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TargetMember {

@@ -75,15 +75,17 @@ pub struct ConfigEffect {
     pub leases_not_renewed: u64,
     /// The number of IPv4 addresses that the change makes available to new clients.
     pub addresses_freed: u64,
-    /// The effect of the change on each IPv4 pool that contains affected leases.
+    /// The effect of the configuration change on each IPv4 pool. Pools with no affected leases are
+    /// omitted.
     pub pools: Vec<PoolEffect>,
     /// The effect of the change on each IPv6 pool. IPv6 leases are also counted in `leases_ended`
     /// and `leases_not_renewed`. For a prefix pool, the `pool` field contains the pool's name and
     /// the `subnet` field contains the pool's prefix.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pools6: Vec<PoolEffect>,
-    /// The number of seconds until the new IPv6 pools and reservations are fully usable. Present
-    /// only if they overlap existing leases of a different prefix length, which must expire first.
+    /// The number of seconds until newly configured IPv6 pools and reservations are fully usable.
+    /// Present only if they overlap existing leases that have a different prefix length; those
+    /// leases must expire first.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub prefixes_wait_seconds: Option<u32>,
 }

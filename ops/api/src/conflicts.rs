@@ -38,14 +38,14 @@ pub struct Conflict {
     pub log_index: u64,
     /// The ID of the member that granted the duplicate lease.
     pub member: u64,
-    /// For diagnostics, the session number of the member that granted the duplicate lease. A member
-    /// starts a new session whenever it restarts or loses quorum.
+    /// A diagnostic counter from the member that granted the duplicate lease. The counter increases
+    /// whenever that member restarts or loses contact with the majority of the cluster.
     pub session: u64,
-    /// For diagnostics, the position of the duplicate lease in the granting member's journal (its
-    /// local record of leases granted without a quorum).
+    /// The sequence number of the duplicate lease in the journal of the member that granted it. The
+    /// journal is a local record of leases granted without a quorum. For diagnostic use only.
     pub sequence: u64,
-    /// The client identifier in the duplicate lease, in hexadecimal; null if the client did not
-    /// send one.
+    /// The identifier of the client that received the duplicate lease, in hexadecimal; null if the
+    /// client did not send a client identifier.
     pub client_id: Option<String>,
     /// The MAC address of the client that received the duplicate lease.
     pub mac: String,

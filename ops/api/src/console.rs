@@ -134,7 +134,8 @@ pub struct ClusterEvent {
     /// timestamp; null if it is still unreachable.
     pub until: Option<u64>,
     /// For `member_lost` events, the number of new leases that the member granted while it was
-    /// unreachable and that were later merged into the lease database.
+    /// unreachable. Only leases that have since been merged into the cluster's lease database are
+    /// counted.
     pub merged: u64,
     /// For `member_lost` events, the number of addresses that were assigned to two clients while
     /// the member was unreachable.

@@ -18,7 +18,7 @@ pub const DNS6_SYNC_PATH: &str = "/v1/dns6/sync";
 /// The response to `POST /v1/dns/sync`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct NameSync {
-    /// The number of addresses for which DNS updates are now pending.
+    /// The number of addresses for which DNS updates have been queued.
     pub addresses: u64,
     /// The cursor to pass as the `after` parameter to continue the synchronization; null once all
     /// addresses have been processed.

@@ -24,18 +24,18 @@ pub struct EventEntry {
     pub kind: String,
     /// When the event occurred, as a Unix timestamp.
     pub at: u64,
-    /// The IPv4 lease that the event refers to. If the event reports the end of the lease, the
-    /// `end` field contains the actual end time; otherwise it contains the expiry time that was
-    /// originally granted.
+    /// The IPv4 lease that the event refers to. In a `lease_ended` event, the lease's `end` field
+    /// is the time at which the lease actually ended. In other events, `end` is the scheduled
+    /// expiry time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lease: Option<HeldLease>,
     /// The IPv6 address lease or prefix lease that the event refers to.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lease6: Option<HeldLease6>,
     /// The reason why the lease ended: `released`, `expired`, `declined`, `reset` or `moved`.
-    /// `reset` means that the lease was revoked, either manually or as a result of changing the
-    /// configuration or declaring partner-down. `moved` means that the address passed to another
-    /// subscriber line or to another client that matches the same host reservation.
+    /// `reset` means that the lease was revoked by an operator, a configuration change or a
+    /// partner-down declaration. `moved` means that the address is now in use on a different
+    /// subscriber line, or was reassigned to another client that matches the same host reservation.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
     /// The name of the host reservation that was changed or removed.

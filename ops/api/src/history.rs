@@ -32,8 +32,7 @@ pub struct HeldLease {
     pub vpn: Option<String>,
     /// When the lease was first granted, as a Unix timestamp.
     pub begin: u64,
-    /// When the client's right to use the address ended, as a Unix timestamp; null if the lease is
-    /// still active.
+    /// When the lease ended, as a Unix timestamp; null if the lease is still active.
     pub end: Option<u64>,
     /// The client's MAC address.
     pub mac: String,
@@ -49,9 +48,9 @@ pub struct HeldLease {
     /// The relay agent's address (giaddr); null if the client was directly attached.
     #[schema(value_type = Option<String>, format = Ipv4)]
     pub giaddr: Option<Ipv4Addr>,
-    /// The circuit-id from option 82, as text or as hexadecimal with a `0x` prefix.
+    /// The circuit ID from option 82, as text or as hexadecimal with a `0x` prefix.
     pub circuit_id: Option<String>,
-    /// The remote-id from option 82, as text or as hexadecimal with a `0x` prefix.
+    /// The remote ID from option 82, as text or as hexadecimal with a `0x` prefix.
     pub remote_id: Option<String>,
     /// The ID of the member that last granted or renewed the lease.
     pub member: u64,

@@ -75,7 +75,8 @@ pub struct OccupiedLease6 {
     pub duid: String,
     /// When the overlapping lease expires, as a Unix timestamp.
     pub until: u64,
-    /// A human-readable explanation of the impact and the recommended action.
+    /// A human-readable explanation of how the overlapping lease affects the reservation, with the
+    /// recommended action.
     pub detail: String,
 }
 
@@ -92,7 +93,8 @@ pub struct OccupiedAddress {
     /// When the existing lease on the reserved address expires, as a Unix timestamp; null if it
     /// never expires.
     pub until: Option<u64>,
-    /// A human-readable explanation of the impact and the recommended action.
+    /// A human-readable explanation of how the overlapping lease affects the reservation, with the
+    /// recommended action.
     pub detail: String,
 }
 
@@ -108,7 +110,7 @@ pub struct HostHistory {
 /// A change to a host reservation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HostRevisionEntry {
-    /// The revision that the change created. A host reservation's revision numbers always increase
+    /// The host reservation's revision number after the change. Revision numbers always increase
     /// but are not necessarily consecutive.
     pub revision: u64,
     /// The host reservation's previous revision number; null if the change created the reservation.

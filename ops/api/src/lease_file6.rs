@@ -143,7 +143,8 @@ fn relay_path(text: &str) -> Result<RelayPath, String> {
 /// The result of importing IPv6 leases.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LeaseImport6 {
-    /// The number of submitted leases that are now in the lease database.
+    /// The number of leases from the import request that are in the lease database after the
+    /// import.
     pub imported: u64,
     /// The leases that were not imported.
     pub left_out: Vec<LeftOut6>,

@@ -53,13 +53,13 @@ pub struct Lease {
     /// The relay agent information (option 82) in hexadecimal; null if the request did not include
     /// this option.
     pub relay_agent_information: Option<String>,
-    /// The circuit-id from option 82, as text or as hexadecimal with a `0x` prefix.
+    /// The circuit ID from option 82, as text or as hexadecimal with a `0x` prefix.
     pub circuit_id: Option<String>,
-    /// The remote-id from option 82, as text or as hexadecimal with a `0x` prefix.
+    /// The remote ID from option 82, as text or as hexadecimal with a `0x` prefix.
     pub remote_id: Option<String>,
-    /// The subscriber-id from option 82, as text or as hexadecimal with a `0x` prefix.
+    /// The subscriber ID from option 82, as text or as hexadecimal with a `0x` prefix.
     pub subscriber_id: Option<String>,
-    /// The relay-id from option 82, as text or as hexadecimal with a `0x` prefix.
+    /// The relay ID from option 82, as text or as hexadecimal with a `0x` prefix.
     pub relay_id: Option<String>,
     /// The ID of the member that last granted or renewed the lease.
     pub member: u64,
@@ -202,7 +202,8 @@ pub struct LeaseRecord {
 /// The result of importing IPv4 leases.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LeaseImport {
-    /// The number of submitted leases that are now in the lease database.
+    /// The number of leases from the import request that are in the lease database after the
+    /// import.
     pub imported: u64,
     /// The leases that were not imported.
     pub left_out: Vec<LeftOut>,

@@ -211,8 +211,9 @@ pub struct Lease6Page {
     pub next: Option<String>,
 }
 
-/// The request body for `POST /v1/leases6/{ip}/vacate`. Read the lease first and copy its values
-/// into this body. The request is rejected if the lease has changed in the meantime.
+/// The request body for `POST /v1/leases6/{ip}/vacate`, which makes an address or prefix available
+/// for immediate reuse. Fetch the lease first and copy the required fields from the response. The
+/// request is rejected if the lease has changed in the meantime.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Vacate6 {
@@ -242,8 +243,7 @@ pub struct HeldLease6 {
     pub assignment: Assignment6,
     /// When the lease was first granted, as a Unix timestamp.
     pub begin: u64,
-    /// When the client's right to use the address ended, as a Unix timestamp; null if the lease is
-    /// still active.
+    /// When the lease ended, as a Unix timestamp; null if the lease is still active.
     pub end: Option<u64>,
     /// The ID of the member that last granted or renewed the lease.
     pub member: u64,
@@ -281,7 +281,8 @@ pub struct Conflicts6 {
 /// an overlapping prefix.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Conflict6 {
-    /// The address or prefix in the duplicate lease, with details of the client.
+    /// The IPv6 address or prefix that was assigned twice, and the client that received the
+    /// duplicate lease.
     #[serde(flatten)]
     pub assignment: Assignment6,
     /// The time at which the conflict was detected, as a Unix timestamp.

@@ -35,11 +35,14 @@ pub struct NetworkOutcome {
     pub applied: bool,
     /// The effect of the change on clients.
     pub effect: ConfigEffect,
-    /// The prefixes or names of the configuration objects that were added.
+    /// The configuration objects that were added. Subnets are identified by prefix, and other
+    /// objects by name.
     pub added: Vec<String>,
-    /// The prefixes or names of the configuration objects that were changed.
+    /// The configuration objects that were changed. Subnets are identified by prefix, and other
+    /// objects by name.
     pub changed: Vec<String>,
-    /// The prefixes or names of the configuration objects that were removed.
+    /// The configuration objects that were removed. Subnets are identified by prefix, and other
+    /// objects by name.
     pub removed: Vec<String>,
     /// Warnings about settings that are valid but may be unintended.
     pub warnings: Vec<String>,
@@ -58,8 +61,8 @@ pub struct HostSyncOutcome {
     pub changed: Vec<String>,
     /// The names of the host reservations that were removed.
     pub removed: Vec<String>,
-    /// For a dry run, the problems that would cause the request to be rejected if it were submitted
-    /// without the dry-run option.
+    /// The problems found during a dry run that would cause the actual synchronization to be
+    /// rejected.
     pub warnings: Vec<String>,
 }
 

@@ -36,7 +36,7 @@ macro_rules! open_enum {
             fn schema() -> utoipa::openapi::RefOr<utoipa::openapi::Schema> {
                 utoipa::openapi::ObjectBuilder::new()
                     .schema_type(utoipa::openapi::Type::String)
-                    .description(Some("Future releases may add values to this enumeration."))
+                    .description(Some("Later releases may return values not listed here."))
                     .enum_values(Some([$($text),+]))
                     .into()
             }

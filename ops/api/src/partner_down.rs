@@ -6,12 +6,12 @@ use utoipa::ToSchema;
 /// Shows the consequences of a partner-down, or asserts it.
 pub const PARTNER_DOWN_PATH: &str = "/v1/cluster/partner-down";
 
-/// The consequences of declaring partner-down, as returned by `GET` and `POST` requests to
-/// `/v1/cluster/partner-down`.
+/// The consequences of declaring partner-down, which lets one server run on its own after the other
+/// members have failed. Returned by `GET` and `POST` requests to `/v1/cluster/partner-down`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PartnerDownCase {
-    /// The generation number that the cluster will have after partner-down is declared. This number
-    /// increases each time partner-down is declared or the cluster is restored from a backup.
+    /// The value that the cluster's epoch will have after partner-down is declared. The epoch is a
+    /// counter that increases with each partner-down declaration or restore from backup.
     pub epoch: u64,
     /// The members that are treated as down once partner-down is declared.
     pub others: Vec<UnreachableMember>,
@@ -24,12 +24,12 @@ pub struct PartnerDownCase {
     pub authority_over: bool,
     /// The number of Raft log entries that this member is known to be missing.
     pub entries_behind: u64,
-    /// The number of seconds that this member waits, after partner-down is declared, before it
-    /// reassigns addresses that the other members may have leased to clients.
+    /// How long this member waits after partner-down is declared before it reuses addresses that
+    /// the other members may have leased, in seconds.
     pub wait_seconds: u64,
-    /// The number of seconds that this member waits, after partner-down is declared, before it
-    /// reassigns IPv6 addresses and prefixes that the other members may have leased to clients.
-    /// Present only if the value is greater than `wait_seconds`.
+    /// How long this member waits after partner-down is declared before it reuses IPv6 addresses
+    /// and prefixes that the other members may have leased, in seconds. Present only if this delay
+    /// is longer than `wait_seconds`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ipv6_wait_seconds: Option<u64>,
 }
@@ -69,8 +69,8 @@ impl PartnerDownCase {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PartnerDown {
-    /// The cluster's next generation number. Copy this value from the response to `GET
-    /// /v1/cluster/partner-down`.
+    /// A counter that increases with each partner-down declaration or restore from backup. Copy
+    /// this value from the response to `GET /v1/cluster/partner-down`.
     pub epoch: u64,
     /// Whether leases may be missing from this member's database. Copy this value from the response
     /// to `GET /v1/cluster/partner-down`.
@@ -78,8 +78,8 @@ pub struct PartnerDown {
     /// The number of Raft log entries that this member is known to be missing. Copy this value from
     /// the response to `GET /v1/cluster/partner-down`.
     pub entries_behind: u64,
-    /// If true, the member renews the leases in its database even if it has exceeded the time limit
-    /// for serving clients without a quorum. The default is false.
+    /// If true, the member renews existing leases even if the time limit for serving clients
+    /// without a quorum has passed. The default is false.
     #[serde(default)]
     pub renew_known_leases: bool,
 }

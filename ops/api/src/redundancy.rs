@@ -36,8 +36,7 @@ pub struct StopCheck {
     pub can_stop: bool,
     /// The reasons why it is unsafe to stop the member.
     pub obstacles: Vec<Obstacle>,
-    /// Other effects that stopping the member would have. These effects do not interrupt service to
-    /// clients.
+    /// Side effects of stopping the member that would not interrupt DHCP service.
     pub notes: Vec<String>,
 }
 
@@ -87,8 +86,8 @@ pub struct RelayAgents {
 /// A relay agent or a directly attached link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RelayAgent {
-    /// The relay agent's giaddr (DHCPv4) or link-address (DHCPv6). If the requests contain neither,
-    /// this is the subnet address of the clients' link.
+    /// The relay agent's giaddr (DHCPv4) or link-address (DHCPv6). If the requests contain neither
+    /// field, the value is the network address of the clients' subnet.
     #[schema(value_type = String)]
     pub address: IpAddr,
     /// The VPN (VRF) name, as defined in network.toml; null for the global address space.
@@ -103,8 +102,8 @@ pub struct RelayAgent {
     /// The servers that did not receive the most recent requests from this relay agent or link,
     /// even though they were running at the time.
     pub misses: Vec<String>,
-    /// The servers whose replies appear to be getting lost: they receive requests from this relay
-    /// agent or link, but no client accepts their offers.
+    /// The servers whose replies do not appear to reach clients. These servers receive requests
+    /// from this relay agent or link, but no client accepts their offers.
     pub replies_lost: Vec<String>,
     /// The time of the last client request, as a Unix timestamp.
     pub last_client: u64,

@@ -26,15 +26,15 @@ pub struct Rejoin {
 /// The response to `POST /v1/cluster/rejoin`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RejoinStep {
-    /// True if the member has joined the cluster. False if the member must first restart with its
-    /// new ID, which it does automatically; repeat the request after the restart.
+    /// True if the member has joined the cluster. If false, the member restarts automatically to
+    /// apply its new member ID; repeat the request after the restart.
     pub joined: bool,
-    /// The ID that the member will use from now on.
+    /// The member ID under which the member rejoins the cluster.
     pub member: u64,
-    /// The directory that contains the member's data from before it was given a new ID; null if
-    /// this request did not change the member's ID.
+    /// The directory in which the member's old data was saved when the member was assigned a new
+    /// ID; null if this request did not change the ID.
     pub old_data: Option<String>,
-    /// The result of transferring the leases that the member granted under its previous ID. Set
-    /// only if this request performed the transfer.
+    /// The result of transferring to the cluster the leases that the rejoining member granted under
+    /// its previous member ID. Set only if the leases were transferred during this request.
     pub handed_over: Option<HandedOver>,
 }

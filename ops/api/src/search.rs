@@ -101,20 +101,20 @@ pub struct FoundSubnet {
 /// The response to `GET /v1/address-map`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AddressCellPage {
-    /// The usage counts for each block of consecutive addresses, sorted by address.
+    /// The usage counts for each address range, sorted by start address.
     pub items: Vec<AddressCell>,
     /// Always null, because the results are not paginated.
     pub next: Option<String>,
-    /// The number of addresses in each returned block. The value is 1 if the requested range
-    /// contains up to 1,024 addresses (a /22), and at least 256 for larger ranges.
+    /// The number of addresses that each entry in `items` summarizes. The value is 1 if the
+    /// requested range contains up to 1,024 addresses (a /22), and at least 256 for larger ranges.
     pub cell_size: u64,
 }
 
-/// A block of consecutive addresses, with the number of addresses in each state. Each address is
-/// counted in exactly one state.
+/// Usage counts for one range of consecutive IP addresses. Each address is counted in exactly one
+/// state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AddressCell {
-    /// The first address in the block.
+    /// The first IP address of the range that this entry summarizes.
     #[schema(value_type = String, format = Ipv4)]
     pub first: Ipv4Addr,
     /// The number of unreserved addresses with an active lease.

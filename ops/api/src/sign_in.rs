@@ -29,8 +29,8 @@ pub struct SignedInUser {
     pub label: Option<String>,
     /// When the session expires, as a Unix timestamp.
     pub until: Option<u64>,
-    /// The URL at which to open the console in order to use single sign-on. Set only if an OpenID
-    /// Connect provider is configured on this member.
+    /// The web console URL to use for single sign-on. Set only if this member is configured to use
+    /// an OpenID Connect provider.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub single_sign_on: Option<String>,
 }

@@ -40,7 +40,7 @@ pub struct PrefixPool {
     pub settings: PrefixPoolEntry,
     /// The subnets (in CIDR notation) whose clients receive delegated prefixes from this pool.
     pub subnets: Vec<String>,
-    /// The pool's utilization, counted in delegated prefixes.
+    /// The pool's utilization. All counts refer to prefixes rather than addresses.
     pub usage: Pool,
     /// The number of prefixes that cannot be delegated yet because they overlap an existing
     /// delegation of a different length.

@@ -176,13 +176,14 @@ pub struct TokenEntry {
     pub label: Option<String>,
 }
 
-/// The result of moving tokens from the members' token files into the cluster database.
+/// The result of migrating API tokens from each member's local token file to the replicated cluster
+/// database.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Adoption {
-    /// The API tokens that were moved from the members' token files into the cluster database. For
-    /// a dry run, this field lists the tokens that would be moved.
+    /// The API tokens that were migrated from local token files to the cluster database. For a dry
+    /// run, this field lists the tokens that would be migrated.
     pub adopted: Vec<TokenEntry>,
-    /// Human-readable messages that identify any API tokens that were not moved into the cluster
-    /// database, and any members that did not respond.
+    /// Warnings from migrating API tokens to the cluster database. Each warning identifies a token
+    /// that was not migrated or a member that did not respond.
     pub left: Vec<String>,
 }

@@ -47,8 +47,9 @@ pub struct ServiceProblem {
     /// The VPN (VRF) that contains the affected subnet; omitted for the global address space.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub vpn: Option<String>,
-    /// A code for the cause of the problem, if known. The code explains either why client requests
-    /// are failing (as in `leasehold why`) or why a member is not serving clients.
+    /// A code that identifies why client requests are failing or why a member is not serving
+    /// clients, if the cause is known. Failed requests use the same codes as the `leasehold why`
+    /// command.
     pub reason: Option<String>,
     /// A one-line summary of the problem.
     pub title: String,
@@ -56,8 +57,7 @@ pub struct ServiceProblem {
     pub detail: String,
     /// The recommended action.
     pub advice: String,
-    /// The time by which the problem must be fixed to keep it from becoming more serious, as a Unix
-    /// timestamp.
+    /// When the problem will become more serious if it is not fixed, as a Unix timestamp.
     pub deadline: Option<u64>,
     /// When the problem will clear automatically, as a Unix timestamp.
     pub until: Option<u64>,

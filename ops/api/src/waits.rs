@@ -31,8 +31,8 @@ pub struct Wait {
     pub kind: WaitKind,
     /// A human-readable description of the addresses that are being withheld from clients.
     pub scope: String,
-    /// The IPv4 address that is being withheld from clients; null if this entry covers multiple
-    /// addresses or applies to IPv6.
+    /// The IPv4 address that is temporarily unavailable for assignment; null if the entry describes
+    /// multiple addresses or an IPv6 lease.
     #[schema(value_type = Option<String>, format = Ipv4)]
     pub ip: Option<Ipv4Addr>,
     /// The IPv6 address or prefix that is being withheld from clients. Present only if this entry
@@ -41,15 +41,15 @@ pub struct Wait {
     pub prefix: Option<String>,
     /// The VPN (VRF) name, as defined in network.toml; null for the global address space.
     pub vpn: Option<String>,
-    /// The ID of the affected server, if any.
+    /// The ID of the server whose free addresses are being withheld from clients, if any.
     pub member: Option<u64>,
     /// When the withheld addresses will become available again, as a Unix timestamp; null if there
     /// is no fixed end time.
     pub until: Option<u64>,
-    /// The command that an operator can run to make the withheld addresses available early.
+    /// The command that makes the withheld addresses available to clients ahead of schedule.
     pub command: String,
-    /// The condition that the operator must confirm before making the withheld addresses available
-    /// early, for example that a failed server is powered off.
+    /// Text that describes what the operator must verify before making the withheld addresses
+    /// available ahead of schedule, such as "dhcp2 is powered off".
     pub statement: String,
 }
 
@@ -191,18 +191,19 @@ pub struct WaitPage {
     pub next: Option<String>,
 }
 
-/// The request body for `POST /v1/cluster/resume`.
+/// The request body for `POST /v1/cluster/resume`, which resumes the assignment of addresses that
+/// are being withheld from clients as a precaution.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Resume {
-    /// The `applied_index` value from a recent `GET /v1/cluster` response. The request ends only
-    /// the hold-downs (periods during which addresses are withheld from clients) that had begun by
-    /// the time of that response.
+    /// The `applied_index` value from a recent `GET /v1/cluster` response. Only addresses that were
+    /// already being withheld from clients at that Raft log index are made available again.
     pub applied_index: u64,
 }
 
-/// The request body for `POST /v1/leases/{ip}/vacate`. Read the lease first and copy its values
-/// into this body. The request is rejected if the lease has changed in the meantime.
+/// The request body for `POST /v1/leases/{ip}/vacate`, which makes an address available for
+/// immediate reuse. Fetch the lease first and copy the required fields from the response. The
+/// request is rejected if the lease has changed in the meantime.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Vacate {

@@ -19,28 +19,27 @@ pub struct Why {
     pub servers: Vec<AskedServer>,
 }
 
-/// A summary of DHCPv4 messages that one server received from the same client, through the same
-/// relay agent, and handled in the same way.
+/// A group of similar DHCPv4 messages from one client. Messages are grouped if they reached the
+/// same server through the same relay agent and had the same outcome.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct ClientExchange {
-    /// The number of seconds since the server received the most recent of the messages that this
-    /// entry summarizes.
+    /// The age of the most recent client message in this entry, in seconds.
     pub seconds_ago: f64,
-    /// The number of messages that this entry summarizes.
+    /// The number of similar client messages that are grouped in this entry.
     pub count: u32,
-    /// The ID of the server that received the messages.
+    /// The ID of the server that received the client's messages.
     pub member: u64,
-    /// The client's MAC address; null if the messages could not be decoded.
+    /// The client's MAC address; null if the client's message could not be decoded.
     pub mac: Option<String>,
     /// The client identifier in hexadecimal; null if the client did not send one. Values in this
     /// field and in `circuit_id`, `remote_id` and `subscriber_id` end with `…` if they were
     /// truncated.
     pub client_id: Option<String>,
-    /// The circuit-id from option 82, as text or as hexadecimal with a `0x` prefix.
+    /// The circuit ID from option 82, as text or as hexadecimal with a `0x` prefix.
     pub circuit_id: Option<String>,
-    /// The remote-id from option 82, as text or as hexadecimal with a `0x` prefix.
+    /// The remote ID from option 82, as text or as hexadecimal with a `0x` prefix.
     pub remote_id: Option<String>,
-    /// The subscriber-id from option 82, as text or as hexadecimal with a `0x` prefix.
+    /// The subscriber ID from option 82, as text or as hexadecimal with a `0x` prefix.
     pub subscriber_id: Option<String>,
     /// The VPN (VRF) name, as defined in network.toml; null for the global address space.
     pub vpn: Option<String>,
@@ -50,10 +49,10 @@ pub struct ClientExchange {
     /// The classes that the client belongs to; null if the configuration has changed since the
     /// client's last message.
     pub classes: Option<Vec<String>>,
-    /// The DHCP message type, such as `discover` or `bootp`; `unreadable` if the messages could not
-    /// be decoded.
+    /// The type of message that the client sent, such as `discover` or `bootp`; `unreadable` if the
+    /// message could not be decoded.
     pub message: String,
-    /// The relay agent's address; null if the messages were not relayed.
+    /// The relay agent's address; null if the client's messages were not relayed.
     #[schema(value_type = Option<String>, format = Ipv4)]
     pub relay: Option<Ipv4Addr>,
     /// The address that the server offered or assigned to the client. If the server did not provide
@@ -63,12 +62,12 @@ pub struct ClientExchange {
     /// The message type of the server's reply; null if no reply was sent.
     pub reply: Option<String>,
     /// A code that explains why the client did not receive an address. Set if the server ignored
-    /// the message, sent a DHCPNAK or sent an offer without an address.
+    /// the client's message, sent a DHCPNAK, or sent a DHCPOFFER with `yiaddr` set to 0.0.0.0.
     pub reason: Option<String>,
     /// An explanation of the code in the `reason` field, with the recommended action.
     pub advice: Option<String>,
-    /// Details of why addresses are temporarily being withheld. Present only if this prevented the
-    /// client from obtaining an address.
+    /// The reason why free addresses are temporarily unavailable for assignment. Present only if
+    /// the client was denied an address for this reason.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wait: Option<Wait>,
 }

@@ -20,16 +20,15 @@ pub struct Why6 {
     pub servers: Vec<AskedServer>,
 }
 
-/// A summary of DHCPv6 messages that one server received from the same client, through the same
-/// relay agent, and handled in the same way.
+/// A group of similar DHCPv6 messages from one client. Messages are grouped if they reached the
+/// same server through the same relay agent and had the same outcome.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct ClientExchange6 {
-    /// The number of seconds since the server received the most recent of the messages that this
-    /// entry summarizes.
+    /// The age of the most recent client message in this entry, in seconds.
     pub seconds_ago: f64,
-    /// The number of messages that this entry summarizes.
+    /// The number of similar client messages that are grouped in this entry.
     pub count: u32,
-    /// The ID of the server that received the messages.
+    /// The ID of the server that received the client's messages.
     pub member: u64,
     /// The client's MAC address; null if it is unknown.
     pub mac: Option<String>,
@@ -51,10 +50,10 @@ pub struct ClientExchange6 {
     /// The classes that the client belongs to; null if the configuration has changed since the
     /// client's last message.
     pub classes: Option<Vec<String>>,
-    /// The DHCPv6 message type, such as `solicit` or `renew`; `unreadable` if the messages could
-    /// not be decoded.
+    /// The type of DHCPv6 message that the client sent, such as `solicit` or `renew`; `unreadable`
+    /// if the message could not be decoded.
     pub message: String,
-    /// The relay agent's address; null if the messages were not relayed.
+    /// The relay agent's address; null if the client's messages were not relayed.
     #[schema(value_type = Option<String>, format = Ipv6)]
     pub relay: Option<Ipv6Addr>,
     /// The first address that the server offered or assigned to the client. If the server did not
@@ -71,8 +70,8 @@ pub struct ClientExchange6 {
     pub reason: Option<String>,
     /// An explanation of the code in the `reason` field, with the recommended action.
     pub advice: Option<String>,
-    /// Details of why addresses or prefixes are temporarily being withheld. Present only if this
-    /// prevented the client from obtaining a lease.
+    /// The reason why free addresses or prefixes are temporarily unavailable for assignment.
+    /// Present only if the client was denied a lease for this reason.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wait: Option<Wait>,
 }

@@ -13,37 +13,37 @@ pub struct HostEntry {
     /// The host's VPN (VRF), as named in network.toml. Omitted for the global address space.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub vpn: Option<String>,
-    /// Restricts the reservation to clients on the same link as this subnet. If omitted, the
-    /// reservation applies to every subnet in the host's VPN (VRF).
+    /// Restricts the reservation to clients on the network segment that uses this subnet. If
+    /// omitted, the reservation applies to every subnet in the host's VPN (VRF).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub subnet: Option<String>,
     /// The host's MAC addresses.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
     pub mac: Vec<String>,
-    /// Client identifiers in hexadecimal.
+    /// The host's client identifiers (option 61), in hexadecimal.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
     #[serde(alias = "client_id")]
     pub client_id: Vec<String>,
-    /// Agent Circuit IDs, as text or in hexadecimal with a `0x` prefix.
+    /// The circuit IDs that identify the host, as text or as hexadecimal with a `0x` prefix.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
     #[serde(alias = "circuit_id")]
     pub circuit_id: Vec<String>,
-    /// Agent Remote IDs, as text or in hexadecimal with a `0x` prefix.
+    /// The remote IDs that identify the host, as text or as hexadecimal with a `0x` prefix.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
     #[serde(alias = "remote_id")]
     pub remote_id: Vec<String>,
-    /// Subscriber-IDs, as text or in hexadecimal with a `0x` prefix.
+    /// The subscriber IDs that identify the host, as text or as hexadecimal with a `0x` prefix.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
     #[serde(alias = "subscriber_id")]
     pub subscriber_id: Vec<String>,
-    /// Relay Agent Identifiers, as text or in hexadecimal with a `0x` prefix.
+    /// The relay IDs that identify the host, as text or as hexadecimal with a `0x` prefix.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
     #[serde(alias = "relay_id")]
     pub relay_id: Vec<String>,
     /// IPv4 addresses reserved for the host, at most one per subnet.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
     pub address: Vec<String>,
-    /// The host name sent to the client (option 12).
+    /// The hostname sent to the client (option 12).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hostname: Option<String>,
     /// The lease time, such as `7d` or `infinite`. Defaults to the class or subnet lease time.
@@ -73,8 +73,8 @@ pub struct HostEntry {
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "present")]
     #[schema(value_type = Option<HostEntry6>)]
     pub ipv6: Option<Option<Box<HostEntry6>>>,
-    /// The object's version. If an update includes this field, the update succeeds only if the
-    /// stored version still matches.
+    /// The version of this definition, used to detect concurrent changes. An update that
+    /// includes this field is rejected if the value differs from the stored version.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
 }
@@ -83,8 +83,9 @@ pub struct HostEntry {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct HostEntry6 {
-    /// Restricts the reservation to clients on this IPv6 subnet's link. If this field is set and
-    /// the host's IPv4 `subnet` field is not, the reservation is not used for DHCPv4.
+    /// Restricts the reservation to clients on the network segment that uses this IPv6 subnet. If
+    /// you set this field, the reservation applies to DHCPv4 only if you also set the host's IPv4
+    /// `subnet` field.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub subnet: Option<String>,
     /// The valid lifetime, such as `7d`. The preferred lifetime is half of this value.
@@ -129,7 +130,7 @@ pub struct HostBoot {
     /// The boot server's address (the `siaddr` field).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next_server: Option<String>,
-    /// The boot server's host name (the `sname` field).
+    /// The boot server's hostname (the `sname` field).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub server_name: Option<String>,
     /// The boot file name.

@@ -44,10 +44,12 @@ pub struct SubnetEntry {
     /// Address ranges that are excluded from the subnet's pools.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub exclude: Vec<String>,
-    /// Relay agent addresses, outside the subnet's prefix, whose clients belong to this subnet.
+    /// The addresses of relay agents whose clients are served from this subnet. Use this field for
+    /// relay agent addresses that lie outside the subnet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub relays: Vec<String>,
-    /// IPv6 only: relay agent Interface-Id values that are mapped to this subnet.
+    /// IPv6 only: relayed requests that carry one of these interface IDs are served from this
+    /// subnet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub interface_ids: Vec<String>,
     /// IPv6 only: the names of the subnet's prefix pools, in order of preference.
@@ -64,7 +66,8 @@ pub struct SubnetEntry {
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     #[schema(value_type = Object)]
     pub lease: Keys,
-    /// Client handling settings, as in the `[clients]` section of network.toml.
+    /// Settings that control how the server handles clients in this subnet. The keys are the same
+    /// as in the `[clients]` section of network.toml.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     #[schema(value_type = Object)]
     pub clients: Keys,
@@ -83,8 +86,8 @@ pub struct SubnetEntry {
     #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "reservations")]
     #[schema(value_type = Vec<Object>)]
     pub reservation: Vec<Keys>,
-    /// The object's version. If an update includes this field, the update succeeds only if the
-    /// stored version still matches.
+    /// The version of this definition, used to detect concurrent changes. An update that
+    /// includes this field is rejected if the value differs from the stored version.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
 }
@@ -152,10 +155,10 @@ pub struct ClassEntry {
     /// Maximum total number of IPv4 addresses leased to clients in this class.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub addresses: Option<u32>,
-    /// Maximum number of addresses per Agent Remote ID.
+    /// Maximum number of addresses that can be leased per remote ID (option 82).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub addresses_per_remote_id: Option<u16>,
-    /// Maximum number of addresses per Agent Circuit ID.
+    /// Maximum number of addresses that can be leased per circuit ID (option 82).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub addresses_per_circuit_id: Option<u16>,
     /// Maximum total number of IPv6 addresses leased to clients in this class.
@@ -182,8 +185,8 @@ pub struct ClassEntry {
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     #[schema(value_type = Object)]
     pub boot: Keys,
-    /// The object's version. If an update includes this field, the update succeeds only if the
-    /// stored version still matches.
+    /// The version of this definition, used to detect concurrent changes. An update that
+    /// includes this field is rejected if the value differs from the stored version.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
 }

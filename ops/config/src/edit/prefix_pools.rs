@@ -24,18 +24,19 @@ pub struct PrefixPoolEntry {
     /// The pool's VPN (VRF). Omitted for the global address space.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub vpn: Option<String>,
-    /// Ranges within the pool that can be delegated only through a reservation.
+    /// Parts of the pool that are excluded from dynamic prefix delegation. Excluded prefixes can
+    /// still be reserved for specific hosts.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub exclude: Vec<String>,
-    /// Selects, by index, the /64 to exclude from each delegated prefix (RFC 6603). The excluded
-    /// /64 is used on the client's upstream link.
+    /// The index of the /64 within each delegated prefix that is set aside for the client's
+    /// upstream (WAN) link. The server sends this /64 in the Prefix Exclude option (RFC 6603).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub link_subnet: Option<u64>,
     /// Restricts the pool to clients in at least one of these classes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub classes: Vec<String>,
-    /// The pool's labels. An API token that is restricted to one of these labels can refer to this
-    /// pool when it configures subnets and host reservations.
+    /// Labels that control access to the pool. If an API token is restricted to one of these
+    /// labels, the token's user can assign this pool to subnets and use it in host reservations.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub labels: Vec<String>,
     /// DHCPv6 options, keyed by name.
@@ -50,8 +51,8 @@ pub struct PrefixPoolEntry {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(value_type = Vec<Object>)]
     pub when: Vec<Keys>,
-    /// The object's version. If an update includes this field, the update succeeds only if the
-    /// stored version still matches.
+    /// The version of this definition, used to detect concurrent changes. An update that
+    /// includes this field is rejected if the value differs from the stored version.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
 }
