@@ -76,7 +76,7 @@ pub(crate) struct AdminTarget {
     /// Default: `data_dir` in /etc/leasehold/member.toml, otherwise /var/lib/leasehold
     #[arg(long, value_name = "DIR", env = "LEASEHOLD_DATA")]
     data: Option<PathBuf>,
-    /// File containing an API token. Default: the administrator's token in the data directory
+    /// File containing an API token. Default: the admin token stored in the member's data directory
     #[arg(long, value_name = "FILE", env = "LEASEHOLD_TOKEN_FILE")]
     token_file: Option<PathBuf>,
     /// PEM file containing the CA certificate used to verify the member. Default: the cluster's CA
@@ -416,7 +416,7 @@ impl AdminClient {
         let mut text = format!("{}: {}", self.base, document.detail);
         if status == StatusCode::UNAUTHORIZED {
             text.push_str(match self.token {
-                Some(_) => "; the member does not recognize the token that was sent",
+                Some(_) => "; the member does not recognize the token that this command sent",
                 None => {
                     "; run this command as root on the member's machine, or specify a token with \
                      --token-file"

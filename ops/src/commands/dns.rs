@@ -10,7 +10,7 @@ use ops_api::dns::{DNS_PATH, DNS_SYNC_PATH, DNS6_PATH, DNS6_SYNC_PATH, Name, Nam
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// List the DNS names of leased addresses
+    /// List the DNS names associated with leases
     List(ListArguments),
     /// Resend all DNS updates, for example after the DNS server has lost its records
     Sync {

@@ -85,11 +85,12 @@ enum Command {
     /// List, search and release leases
     #[command(subcommand)]
     Lease(lease::Command),
-    /// Show the reservations, leases and history of a device or subscriber line
+    /// Show the reservations, leases and lease history for a device or a subscriber's access line
     Subscriber(Box<subscriber::Arguments>),
     /// Explain why a client has no address
     Why(Box<why::Arguments>),
-    /// Show which addresses are temporarily withheld from clients, and until when
+    /// Show addresses that are temporarily unavailable to clients, for example after a server
+    /// failure
     #[command(subcommand)]
     Wait(wait::Command),
     /// Show and resend dynamic DNS (DDNS) updates

@@ -77,7 +77,9 @@ impl InputFile {
         });
         // A reader that has failed must not look like the end of the file.
         let failure = iter::once_with(|| reader.join().err()).flatten();
-        Ok(records.into_iter().chain(failure.map(|_| Err(anyhow!("cannot read the entire file")))))
+        Ok(records
+            .into_iter()
+            .chain(failure.map(|_| Err(anyhow!("cannot read the file to the end")))))
     }
 
     /// Opens the file. A pipe can be read only once, so it is kept in memory.

@@ -10,7 +10,7 @@ use std::io;
 
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
-    /// Exit with status 1 if any clients cannot be served
+    /// Exit with status 1 if a problem is preventing clients from being served
     #[arg(long)]
     check: bool,
     #[command(flatten)]

@@ -22,10 +22,10 @@ pub(crate) struct Arguments {
     /// Look up the subscriber by DUID
     #[arg(long, value_name = "HEX", group = "key")]
     duid: Option<String>,
-    /// Look up the subscriber by circuit-id or Interface-Id
+    /// Look up the subscriber by circuit ID (DHCPv4) or interface ID (DHCPv6)
     #[arg(long, value_name = "TEXT|0xHEX", group = "key")]
     circuit_id: Option<String>,
-    /// Look up the subscriber by remote-id
+    /// Look up the subscriber by remote ID
     #[arg(long, value_name = "TEXT|0xHEX", group = "key")]
     remote_id: Option<String>,
     /// Search only this VPN (VRF). By default, --ip searches the global address space, and all

@@ -98,7 +98,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
          before you send it"
     );
     for (name, reason) in missing {
-        println!("the archive omits {name}: {reason}");
+        println!("{name} could not be added to the archive: {reason}");
     }
     Ok(())
 }

@@ -20,11 +20,11 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Create an API token and print its secret, which cannot be shown again
+    /// Create an API token and print its secret. The secret is shown only once
     New(NewArguments),
     /// List the API tokens (secrets are not shown)
     List(ListArguments),
-    /// Remove all tokens with this name, with immediate effect
+    /// Immediately revoke all API tokens with the specified name
     Remove(RemoveArguments),
     /// Move the API tokens from each member's local token file into the cluster database, so that
     /// they are valid on all members
@@ -50,7 +50,8 @@ pub(crate) struct NewArguments {
     /// the URL, token and CA certificate that `leasehold` needs to connect from another machine
     #[arg(long, value_name = "FILE")]
     profile: Option<PathBuf>,
-    /// Use the secret in this file instead of generating one. This makes the command idempotent
+    /// Use the secret in this file instead of generating one. You can then repeat the command
+    /// without creating a second token
     #[arg(long, value_name = "FILE", conflicts_with = "profile")]
     secret_file: Option<PathBuf>,
     #[command(flatten)]

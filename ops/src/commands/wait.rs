@@ -12,7 +12,7 @@ use ops_api::waits::{WAITS_PATH, WAITS6_PATH, Wait};
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     /// List the addresses that are temporarily withheld from clients. Each entry shows when the
-    /// addresses will become available, and the command that makes them available sooner
+    /// waiting period ends and which command ends it early
     List(ListArguments),
 }
 

@@ -29,7 +29,7 @@ pub(crate) struct Arguments {
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 struct ClientArguments {
-    /// Diagnose the client with this MAC address, in any common notation
+    /// Diagnose the client with this MAC address (all common formats are accepted)
     #[arg(long)]
     mac: Option<String>,
     /// Diagnose the client with this client identifier
@@ -38,13 +38,13 @@ struct ClientArguments {
     /// Diagnose the DHCPv6 client with this DUID
     #[arg(long, value_name = "HEX")]
     duid: Option<String>,
-    /// Diagnose the clients with this circuit-id or Interface-Id
+    /// Diagnose the clients with this circuit ID (DHCPv4) or interface ID (DHCPv6)
     #[arg(long, value_name = "TEXT|0xHEX")]
     circuit_id: Option<String>,
-    /// Diagnose the clients with this remote-id, for example all clients behind one modem
+    /// Diagnose the clients with this remote ID, for example all clients behind one modem
     #[arg(long, value_name = "TEXT|0xHEX")]
     remote_id: Option<String>,
-    /// Diagnose the clients with this subscriber-id
+    /// Diagnose the clients with this subscriber ID
     #[arg(long, value_name = "TEXT|0xHEX")]
     subscriber_id: Option<String>,
     /// Diagnose the client that has leased or requested this address (or a prefix that contains
@@ -102,7 +102,8 @@ fn warn(servers: &[AskedServer]) {
     for AskedServer { name, problem, .. } in servers {
         if let Some(problem) = problem {
             eprintln!(
-                "{name} did not respond, so the messages that it received are not shown: {problem}"
+                "{name} did not respond, so the DHCP messages received by that server are not \
+                 shown: {problem}"
             );
         }
     }

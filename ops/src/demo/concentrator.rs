@@ -123,7 +123,7 @@ fn ensure_unused(network: &str) -> Result<()> {
         let taken = routes.lines().find(|route| !route.starts_with("default"));
         ensure!(
             taken.is_none(),
-            "this machine already uses {network}: {}",
+            "the demo needs the network {network}, but this machine has a conflicting route: {}",
             taken.unwrap_or_default()
         );
     }

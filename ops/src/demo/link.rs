@@ -36,7 +36,7 @@ impl BroadcastLink {
         // A client's DHCP message fits into one frame.
         frame::write(&mut octets, from, to, message);
         send(self.frames.as_raw_fd(), &octets, MsgFlags::empty())
-            .context("the simulated link was closed")?;
+            .context("the simulated routers lost their network connection")?;
         Ok(())
     }
 }

@@ -94,7 +94,11 @@ impl Process {
         let began = Instant::now();
         loop {
             let log = self.home.join(LOG);
-            if let Some(status) = self.child.try_wait().context("cannot monitor a child process")? {
+            if let Some(status) = self
+                .child
+                .try_wait()
+                .context("cannot check whether a demo process is still running")?
+            {
                 let log = fs::read_to_string(log).unwrap_or_default();
                 bail!("{} exited with {status}:\n{log}", self.name);
             }
@@ -115,7 +119,10 @@ impl Process {
     /// Kills it with SIGKILL.
     pub(super) fn kill(&mut self) -> Result<()> {
         self.child.kill().with_context(|| format!("cannot kill {}", self.name))?;
-        self.child.wait().map(drop).with_context(|| format!("cannot wait for {}", self.name))
+        self.child
+            .wait()
+            .map(drop)
+            .with_context(|| format!("cannot confirm that {} has exited", self.name))
     }
 
     /// True if it still runs.

@@ -204,7 +204,7 @@ fn replace_concentrator(
         concentrator.passes(host)?,
         "traffic from {host} was blocked after the relay agent restarted"
     );
-    println!("allowed     traffic from {host} again");
+    println!("allowed     traffic from {host} again, now that its lease has been recovered");
     print!("leasequery  for {host}\n{}", indented(&concentrator.ask(&["ask", &host.to_string()])?));
     Ok(())
 }
@@ -239,7 +239,10 @@ fn show_where(members: &mut Members, concentrator: Option<&DemoConcentrator>, pl
     }
     match plan.exit_after {
         Some(after) => {
-            println!("up          the demo is running and will exit {after:?} after startup")
+            println!(
+                "up          the demo is running and will stop automatically (time limit: \
+                 {after:?})"
+            )
         }
         None => println!("up          the demo is running; press Ctrl-C to stop it"),
     }
@@ -381,7 +384,7 @@ fn show_leasequery(clients: &mut DemoClients, members: &Members) -> Result<()> {
         };
         println!(
             "leasequery  for {address} answered by {}: {}, client {}, {} s left, last seen {} s \
-             ago, remote-id {}",
+             ago, remote ID {}",
             server.name,
             answer.message_type,
             answer.hardware,
@@ -418,7 +421,7 @@ fn kill_leader(
     let gap = round.first_ack.unwrap_or(round.took);
     println!("            the first reply arrived after {:.2} s", gap.as_secs_f64());
     ensure_served(&round, plan.clients)?;
-    ensure!(round.moved == 0, "{} clients got a different address", round.moved);
+    ensure!(round.moved == 0, "{} client(s) got a different address", round.moved);
     println!("            every client kept its address");
     Ok(())
 }

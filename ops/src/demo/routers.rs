@@ -146,7 +146,11 @@ impl DemoRouters {
                 to,
                 &message,
             );
-            return self.socket.send(&frame).map(drop).context("the simulated link was closed");
+            return self
+                .socket
+                .send(&frame)
+                .map(drop)
+                .context("the simulated routers lost their network connection");
         };
         let mut forward = Vec::new();
         Writer::append(&mut forward, |writer| {

@@ -32,8 +32,8 @@ pub(crate) struct RestoreArguments {
     /// Path to the new member's member.toml. The member's data directory must be empty
     #[arg(long, value_name = "FILE", required_unless_present = "check")]
     pub(crate) config: Option<PathBuf>,
-    /// The new member's id, which must not have been used in the cluster before. Default: the id in
-    /// member.toml. If that file sets no id, one is chosen automatically
+    /// The new member's ID, which must not have been used in the cluster before. Default: the ID in
+    /// member.toml, or an automatically chosen ID if the file does not set one
     #[arg(long, value_name = "ID")]
     pub(crate) id: Option<NonZeroU32>,
     /// Verify the backup and show a summary, without restoring it
@@ -190,8 +190,8 @@ fn restore_backup(file: &Path, arguments: &RestoreArguments) -> Result<()> {
     if summary.origin.keys.is_none() {
         println!(
             "the backup does not contain the cluster's keys, so the former members cannot be \
-             notified of the restore; never start them again. Secrets were not restored: if \
-             network.toml contains any, apply the file again"
+             notified of the restore; shut them down permanently. Secrets were not restored: if \
+             network.toml contains secrets, apply the file again"
         );
     }
     Ok(())
@@ -224,14 +224,14 @@ fn consequences(config: &MemberConfig, arguments: &RestoreArguments) -> String {
         "The backup will be restored into {data_dir}, and member {id} will become the only member \
          of the cluster.\n\
          All lease and configuration changes made since the backup will be LOST.\n\
-         All other members will be removed from the cluster. A removed member that is started \
-         again will stop serving clients\n\
+         All other members will be removed from the cluster. If a removed member is restarted, it \
+         will stop serving clients\n\
          once the restored member is in service. To add a removed member back, run `cluster \
          rejoin` on it.\n\
          If another member is still running, DO NOT RESTORE: keep using that member, and run \
          `cluster partner-down` on it if necessary.\n\
-         The backup has no record of leases granted after it was taken, so no new addresses will \
-         be assigned until the longest\n\
+         Leases granted since the backup are unknown to the restored member, so no new addresses \
+         will be assigned until the longest\n\
          configured lease time has passed. {leases}"
     )
 }

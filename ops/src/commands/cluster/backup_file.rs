@@ -30,7 +30,8 @@ impl Encryption {
         if version >= AGE_SINCE_VERSION {
             return Ok(Encryption::Age { password });
         }
-        let salt = SystemClock.draw().context("cannot get random numbers from the system")?;
+        let salt =
+            SystemClock.draw().context("cannot read from the system's random number generator")?;
         Ok(Encryption::Format6(PasswordKey::new(&password, salt)))
     }
 }

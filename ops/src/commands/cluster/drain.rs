@@ -19,7 +19,7 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 /// The member to drain or to bring back, and the admin API to call.
 #[derive(Debug, Args)]
 struct MemberArguments {
-    /// The name or id of the server. Default: the member that this command connects to
+    /// The name or ID of the server. Default: the member that this command connects to
     #[arg(value_name = "MEMBER")]
     named: Option<NamedMember>,
     /// Do not ask for confirmation
@@ -132,8 +132,13 @@ fn wait_until_drained(api: &AdminClient, id: u64, name: &str, timeout: Duration)
         let response: Result<Cluster> = api.get(CLUSTER_PATH);
         let left = response.as_ref().map_or(0, |cluster| work_left(cluster, id));
         if is_terminal && left > most_left {
-            (most_left, progress) =
-                (left, Some(CommandProgress::count("moving clients and addresses", left)));
+            (most_left, progress) = (
+                left,
+                Some(CommandProgress::count(
+                    "moving clients and addresses to the other servers",
+                    left,
+                )),
+            );
         }
         if let Some(progress) = &mut progress {
             progress.set(most_left - left);
@@ -193,10 +198,19 @@ pub(crate) fn text(drain: &Drain) -> String {
         (drain.leads, "the server is still the leader".to_owned()),
         (
             drain.buckets > 0,
-            format!("transferring {} of 256 load-balancing buckets", drain.buckets),
+            format!(
+                "transferring {} of 256 load-balancing buckets (groups of clients)",
+                drain.buckets
+            ),
         ),
-        (drain.owned_addresses > 0, "releasing free addresses and prefixes".to_owned()),
-        (drain.moving_addresses > 0, "transferring free addresses and prefixes".to_owned()),
+        (
+            drain.owned_addresses > 0,
+            "releasing the server's share of the free addresses and prefixes".to_owned(),
+        ),
+        (
+            drain.moving_addresses > 0,
+            "transferring free addresses and prefixes to the other servers".to_owned(),
+        ),
         (
             drain.unsettled_members > 0,
             format!(
@@ -252,15 +266,15 @@ mod tests {
         );
         check(
             Drain { moving_addresses: 2, vote_needed: true, ..done },
-            "transferring free addresses and prefixes",
+            "transferring free addresses and prefixes to the other servers",
         );
         check(
             Drain { owned_addresses: 3, moving_addresses: 2, ..done },
-            "releasing free addresses and prefixes",
+            "releasing the server's share of the free addresses and prefixes",
         );
         check(
             Drain { buckets: 4, owned_addresses: 3, ..done },
-            "transferring 4 of 256 load-balancing buckets",
+            "transferring 4 of 256 load-balancing buckets (groups of clients)",
         );
         check(Drain { leads: true, buckets: 4, ..done }, "the server is still the leader");
     }

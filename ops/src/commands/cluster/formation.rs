@@ -19,8 +19,7 @@ pub(crate) struct InitArguments {
     /// Do nothing and exit successfully if this member already belongs to a cluster
     #[arg(long)]
     if_needed: bool,
-    /// Create a new cluster even if members of an existing cluster are trying to connect to this
-    /// member
+    /// Create a new cluster even if an existing cluster is trying to contact this member
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -33,7 +32,7 @@ pub(crate) struct InitArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct JoinArguments {
-    /// Peer address of any existing cluster member
+    /// The address and cluster port of any existing member
     #[arg(long, value_name = "HOST:PORT")]
     peer: String,
     /// Do nothing and exit successfully if this member is already in the same cluster as the member
@@ -169,7 +168,7 @@ pub(crate) fn join_once(target: &AdminTarget, peer: String, token: String) -> Re
         None => report_joined(&api, &joined.cluster),
         Some(handed) => println!(
             "The cluster continued operating without member {}. The member has now transferred {} \
-             leases to the cluster, of which {} conflict with other leases\n\
+             lease(s) to the cluster, with {} conflict(s)\n\
              (see `lease conflicts`). Now run `leasehold cluster rejoin --peer {peer}` with the \
              same token.",
             joined.cluster.member, handed.records, handed.conflicts

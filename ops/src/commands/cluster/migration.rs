@@ -41,8 +41,8 @@ pub(super) fn make_member(mut migration: Migration, arguments: &RestoreArguments
     );
     println!("{}", legacy_output::IS_ON);
     println!(
-        "never start a former member again: it would assign addresses that the restored cluster \
-         is also assigning"
+        "keep the former members shut down permanently; otherwise, they will assign the same \
+         addresses as the restored cluster"
     );
     Ok(())
 }
@@ -50,7 +50,7 @@ pub(super) fn make_member(mut migration: Migration, arguments: &RestoreArguments
 fn describe(migration: &Migration) -> String {
     let mut text = format!(
         "found data from the pre-release version (data format 5): cluster {:032x} with {} active \
-         leases, last changed on {}",
+         lease(s), last changed on {}",
         migration.cluster,
         migration.leases_len(),
         backup::date(migration.changed_at().seconds())
@@ -67,15 +67,15 @@ fn describe(migration: &Migration) -> String {
     );
     if *conflicts > 0 {
         text += &format!(
-            "\n{conflicts} leases conflict with other leases for the same address; see `leasehold \
-             lease conflicts`"
+            "\nfound {conflicts} conflict(s), where one address is leased to two clients; see \
+             `leasehold lease conflicts`"
         );
     }
     if !missing.is_empty() {
         text += &format!(
             "\nno up-to-date data directory was provided for {}: leases may be missing, so the \
-             restored member will not assign new addresses until any such leases have expired. To \
-             avoid this delay, provide the data directories of all members",
+             restored member will not assign new addresses until any missing leases have expired. \
+             To avoid this delay, provide the data directories of all members",
             list(missing)
         );
     }
@@ -94,7 +94,7 @@ fn consequences(
 ) -> String {
     let beginning = format!(
         "Member {} will become the only member of the cluster and will store its data in {}.\n\
-         The former members will not be notified. Stop all of them, and never start them again.",
+         The former members will not be notified. Shut them all down, and never start them again.",
         config.id,
         config.data_dir.display()
     );

@@ -51,11 +51,11 @@ use witness_secret::WitnessSecretArguments;
 pub(crate) enum Command {
     /// Create a new cluster, with this server as its first member
     Init(InitArguments),
-    /// Print a one-time join token
+    /// Print a one-time token that lets a new member join the cluster
     Token(AdminTarget),
     /// Add this member to an existing cluster. Reads the join token from standard input
     Join(JoinArguments),
-    /// Rejoin the cluster under a new member id. Use this command if this member has been replaced
+    /// Rejoin the cluster under a new member ID. Use this command if this member has been replaced
     /// or removed, or if its data directory has been reverted to an older copy. Reads the join
     /// token from standard input
     Rejoin(RejoinArguments),
@@ -64,18 +64,19 @@ pub(crate) enum Command {
     WitnessSecret(WitnessSecretArguments),
     /// Show the status of the cluster and its members
     Status(StatusArguments),
-    /// Check whether a member can be stopped without affecting clients. Exits with status 1 if it
-    /// cannot
+    /// Check whether a member can be stopped without affecting clients. The exit status is 1 if
+    /// stopping the member is unsafe
     CanStop(CanStopArguments),
     /// List the relay agents and show which servers receive messages from each
     Relays(RelaysArguments),
-    /// Move clients and addresses away from a server before maintenance
+    /// Prepare a server for maintenance by moving its clients to the other servers
     Drain(DrainArguments),
     /// Declare the other members permanently lost, and make this server the only member of the
     /// cluster
     PartnerDown(PartnerDownArguments),
-    /// Resume full service immediately after a server failure or a restore. Normally, the cluster
-    /// first waits for any leases that are missing from its database to expire
+    /// Resume full service immediately after a server failure or a restore. Without this command,
+    /// the cluster avoids duplicate addresses by waiting until any leases lost in the failure have
+    /// expired
     Resume(ResumeArguments),
     /// Return a drained server to service
     Undrain(UndrainArguments),
@@ -85,8 +86,8 @@ pub(crate) enum Command {
     Remove(RemoveArguments),
     /// Remove a permanently failed member, and print instructions for replacing it
     Replace(ReplaceArguments),
-    /// Tell this member the new peer address of another member. Use this command if the IP
-    /// addresses of all members changed at the same time
+    /// Update the address that this member uses to connect to another member. Use this command if
+    /// the IP addresses of all members changed at the same time
     Address(AddressArguments),
     /// Show the members' keys and certificates, and when they expire
     Certificates(CertificatesArguments),
@@ -113,7 +114,7 @@ pub(crate) struct StatusArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct TransferArguments {
-    /// The name or id of the new leader. Default: chosen by the cluster
+    /// The name or ID of the new leader. Default: chosen by the cluster
     #[arg(long, value_name = "MEMBER")]
     to: Option<NamedMember>,
     /// Do not ask for confirmation
@@ -125,7 +126,7 @@ pub(crate) struct TransferArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct RemoveArguments {
-    /// The name or id of the member to remove
+    /// The name or ID of the member to remove
     #[arg(value_name = "MEMBER")]
     member: NamedMember,
     /// Do not ask for confirmation
@@ -137,10 +138,10 @@ pub(crate) struct RemoveArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct AddressArguments {
-    /// The name or id of the member whose address has changed
+    /// The name or ID of the member whose address has changed
     #[arg(value_name = "MEMBER")]
     member: NamedMember,
-    /// The member's new peer address
+    /// The member's new address and cluster port
     #[arg(value_name = "HOST:PORT")]
     address: String,
     #[command(flatten)]
@@ -178,7 +179,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
             };
             let heir = match to {
                 Some(id) => format!("Member {id} will become"),
-                None => "The cluster will choose a member to become".to_owned(),
+                None => "A member chosen by the cluster will become".to_owned(),
             };
             explain(
                 arguments.yes,
@@ -324,10 +325,10 @@ fn wait_for_vote(api: &AdminClient, member: u64) -> String {
 /// Returns the consequences of a removal, as a text for the operator.
 pub(super) fn consequences_of_removing(cluster: &Cluster, id: u64) -> String {
     let mut text = format!(
-        "{} will be removed permanently: its id cannot be reused, and its data directory will no \
+        "{} will be removed permanently: its ID cannot be reused, and its data directory will no \
          longer be usable.\n\
-         Addresses that it may have leased to clients will not be reassigned until those leases \
-         have expired.",
+         Addresses that the member may have leased to clients will not be reassigned until those \
+         leases have expired.",
         label_in(cluster, id)
     );
     let Some(member) = cluster.members.iter().find(|member| member.id == id) else { return text };
@@ -337,8 +338,8 @@ pub(super) fn consequences_of_removing(cluster: &Cluster, id: u64) -> String {
     let serves = member.role == MemberRole::Server && member.mode == Some(MemberMode::Quorum);
     if serves && member.contact && member.drain.is_none() {
         text.push_str(&format!(
-            "\nThe member is currently serving clients. Run `cluster drain {id}` first to move \
-             its clients and addresses to the other servers."
+            "\nThe member is currently serving clients. Run `cluster drain {id}` first to hand \
+             over its clients and its share of the free addresses to the other servers."
         ));
     }
     let others: Vec<_> =
@@ -405,8 +406,8 @@ fn show(cluster: &Cluster, format: OutputFormat) -> Result<()> {
             let left = display_duration(left);
             let (id, name) = (removed.id, &removed.name);
             println!(
-                "removed    {id} ({name}); its addresses cannot be reassigned until {left} after \
-                 its removal"
+                "removed    {id} ({name}); addresses that this member may have leased to clients \
+                 cannot be reassigned for {left} after the removal"
             );
         }
         cluster.waits.iter().for_each(|wait| println!("wait       {}", super::wait::text(wait)));
@@ -463,7 +464,7 @@ fn unreached(cluster: &Cluster, member: &Member) -> String {
     let (from, name, address) = (from.join(" and "), &member.name, &member.address);
     let next = match (member.contact, member.voter || member.drain.is_some()) {
         (false, _) => "check that the member is running and the network is working",
-        (true, true) => "check the firewall and that member's `peer.advertise` setting",
+        (true, true) => "check the firewall and the unreachable member's `peer.advertise` setting",
         (true, false) => {
             "the member cannot become a voter until it is reachable; check the firewall and the \
              member's `peer.advertise` setting"
@@ -643,7 +644,11 @@ mod tests {
             false,
             "the member cannot become a voter until it is reachable; check the firewall and the member's `peer.advertise` setting",
         );
-        check(true, true, "check the firewall and that member's `peer.advertise` setting");
+        check(
+            true,
+            true,
+            "check the firewall and the unreachable member's `peer.advertise` setting",
+        );
         check(false, true, "check that the member is running and the network is working");
     }
 

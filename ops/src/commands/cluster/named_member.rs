@@ -40,7 +40,7 @@ impl NamedMember {
             }
             _ => {
                 let ids: Vec<String> = found.iter().map(|member| member.id.to_string()).collect();
-                bail!("members {} are all named `{name}`; specify one by its id", ids.join(" and "))
+                bail!("members {} are all named `{name}`; specify one by its ID", ids.join(" and "))
             }
         }
     }
@@ -75,7 +75,7 @@ mod tests {
         check("a", Ok(1));
         check("1", Ok(1));
         check("9", Ok(9));
-        check("b", Err("members 3 and 4 are all named `b`; specify one by its id"));
+        check("b", Err("members 3 and 4 are all named `b`; specify one by its ID"));
         check("c", Err("there is no member `c`; the members are a (1), 1 (2), b (3), b (4)"));
     }
 }

@@ -82,7 +82,8 @@ pub(super) fn consequences(
     let mut text = format!(
         "By continuing, you confirm that these members are POWERED OFF, not just \
          unreachable:{names}\n\
-         {me} will continue as the only voter and will grant full-length leases.\n\
+         {me} will continue as the only voter and will grant leases with the full configured \
+         lease time.\n\
          The cluster's recovery counter, which increases with every restore or partner-down \
          declaration, will be set to {}.\n\
          The other members' free addresses, and addresses whose leases they may have renewed, \

@@ -19,7 +19,7 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
 #[derive(Debug, Args)]
 pub(crate) struct CanStopArguments {
-    /// The name or id of the member. Default: the member that this command connects to
+    /// The name or ID of the member. Default: the member that this command connects to
     #[arg(value_name = "MEMBER")]
     named: Option<NamedMember>,
     /// Maximum time to wait until the member can be stopped safely

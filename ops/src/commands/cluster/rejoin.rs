@@ -26,10 +26,10 @@ const STEPS_MAX: usize = 8;
 
 #[derive(Debug, Args)]
 pub(crate) struct RejoinArguments {
-    /// Peer address of the server that issued the join token
+    /// The address and cluster port of the server that issued the join token
     #[arg(long, value_name = "HOST:PORT")]
     peer: String,
-    /// The new member id, which must not have been used in the cluster before. Default: chosen by
+    /// The new member ID, which must not have been used in the cluster before. Default: chosen by
     /// the cluster
     #[arg(long, value_name = "ID")]
     id: Option<NonZeroU32>,
@@ -59,7 +59,7 @@ pub(super) fn run(arguments: &RejoinArguments) -> Result<()> {
         bail!(
             "nothing was changed, because member {member} (mode: {}) still considers itself part \
              of the cluster. Restore its connection to the other members first; `leasehold \
-             cluster status` lists them",
+             cluster status` lists the members",
             before.mode
         );
     }
@@ -67,9 +67,9 @@ pub(super) fn run(arguments: &RejoinArguments) -> Result<()> {
         explain(
             arguments.yes,
             &format!(
-                "Member {member} will transfer its leases to the cluster, and its current id will \
-                 be retired. The member will then move its old data\n\
-                 to another directory, restart, and join under a new id."
+                "Member {member} will transfer its leases to the cluster, and its current member \
+                 ID will be retired. The member will then move its old data\n\
+                 to another directory, restart, and join under a new ID."
             ),
         )?;
     }
@@ -101,8 +101,8 @@ pub(crate) fn enter(target: &AdminTarget, request: &Rejoin) -> Result<()> {
         }
         if let Some(HandedOver { records, conflicts }) = step.handed_over {
             println!(
-                "member {} transferred {records} lease changes to the cluster, with {conflicts} \
-                 conflicts (see `leasehold lease conflicts`)\n\
+                "member {} transferred {records} lease change(s) to the cluster, with {conflicts} \
+                 conflict(s) (see `leasehold lease conflicts`)\n\
                  the member's old data was moved to {}",
                 before.member,
                 step.old_data.unwrap_or_default()
@@ -119,8 +119,8 @@ pub(crate) fn enter(target: &AdminTarget, request: &Rejoin) -> Result<()> {
         }
     }
     bail!(
-        "cannot allocate a member id, because other members are joining at the same time and \
-         claimed every id that was tried; run this command again"
+        "cannot allocate a member ID because other members are joining at the same time; run this \
+         command again"
     )
 }
 
@@ -130,8 +130,8 @@ fn name_lost_id(before: &Cluster, after: &Cluster) {
     let is_lost = after.members.iter().any(|member| member.id == id && !member.contact);
     if is_lost && before.cluster.is_none() && !before.needs_id {
         println!(
-            "member {id} is still listed, but unreachable. If {id} is this machine's former id, \
-             run `leasehold cluster remove {id}`"
+            "member {id} is still listed, but unreachable. If {id} is this machine's former \
+             member ID, run `leasehold cluster remove {id}`"
         );
     }
 }

@@ -19,7 +19,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(250);
 
 #[derive(Debug, Args)]
 pub(crate) struct ReplaceArguments {
-    /// The name or id of the member to replace
+    /// The name or ID of the member to replace
     #[arg(value_name = "MEMBER")]
     member: NamedMember,
     /// Show what the command would do, without changing anything

@@ -35,15 +35,14 @@ pub(crate) fn run(arguments: &ResumeArguments) -> Result<()> {
     let cluster: Cluster = api.get(CLUSTER_PATH)?;
     if let Some(first) = cluster.waits.iter().find(|wait| wait.command != RESUME_COMMAND) {
         bail!(
-            "cannot resume without a quorum; resolve the following condition first:\n\
+            "cannot resume without a quorum; fix the following problem first:\n\
              {}",
             wait::text(first)
         );
     }
     if cluster.waits.is_empty() {
         println!(
-            "member {} is not holding back any addresses after a server failure or data loss, so \
-             there is nothing to do",
+            "member {} is not holding back any addresses from clients, so there is nothing to do",
             cluster.member
         );
         return Ok(());
@@ -66,8 +65,8 @@ pub(crate) fn run(arguments: &ResumeArguments) -> Result<()> {
         ),
         [first, ..] => {
             bail!(
-                "service has not fully resumed, because more addresses were put on hold while \
-                 this command was running:\n\
+                "service has not fully resumed, because the cluster began withholding more \
+                 addresses from clients while this command was running:\n\
                  {}",
                 wait::text(first)
             )

@@ -24,7 +24,7 @@ pub(crate) struct BackupArguments {
     /// timestamp
     #[arg(long, value_name = "DIR", conflicts_with = "file")]
     into: Option<PathBuf>,
-    /// Keep only this cluster's newest N backups in the --into directory, and delete the older ones
+    /// Delete all but the N most recent backups of this cluster from the --into directory
     #[arg(long, value_name = "N", conflicts_with = "file")]
     keep: Option<NonZeroUsize>,
     /// File containing the password used to encrypt the backup. Default: prompt for a password

@@ -71,8 +71,9 @@ pub(crate) struct ApplyArguments {
     /// *.toml files
     #[arg(required = true)]
     files: Vec<PathBuf>,
-    /// Apply the files only if this revision is still the active one. Specify `any` to skip this
-    /// check. Default: the revision that `config show` recorded in the first line of the file
+    /// Apply the files only if the active configuration is still at this revision. Specify `any` to
+    /// skip this check. Default: the revision that `config show` recorded in the first line of the
+    /// file
     #[arg(long, value_name = "REVISION")]
     replaces: Option<String>,
     /// Show how the change would affect clients, without applying it
@@ -102,8 +103,8 @@ pub(crate) struct ShowArguments {
     /// `config apply` to keep the current value
     #[arg(long)]
     secrets: bool,
-    /// Always hide secrets. They are hidden by default unless the `cluster legacy-output`
-    /// compatibility setting is on
+    /// Hide secrets. This is already the default, unless you have enabled the older output format
+    /// with `cluster legacy-output on`
     #[arg(long, conflicts_with = "secrets")]
     no_secrets: bool,
     /// Print this revision instead of the active configuration
@@ -313,9 +314,9 @@ fn confirm_replacement(arguments: &ApplyArguments, text: &str, running: &Config)
         }
         bail!(
             "{files}: cannot tell which revision this configuration is based on, so nothing was \
-             changed. The active revision is {in_force}. To keep its changes, export it with \
-             `leasehold config show` and edit that copy. To overwrite it, add --replaces {} or \
-             --replaces {ANY}",
+             changed. The active revision is {in_force}. To keep the changes made in that \
+             revision, export the active configuration with `leasehold config show` and edit the \
+             exported file. To discard those changes, add --replaces {} or --replaces {ANY}",
             entry.revision
         );
     }
@@ -345,7 +346,7 @@ pub(super) fn describe_effect(effect: &ConfigEffect) -> String {
         _ => format!(
             "{leases_ended} ACTIVE LEASES WILL BE REVOKED: the clients will lose their addresses \
              at the next renewal.\n\
-             {leases_not_renewed} other leases will not be renewed, because their addresses are \
+             {leases_not_renewed} other lease(s) will not be renewed, because their addresses are \
              now reserved for other clients."
         ),
     };
@@ -353,20 +354,20 @@ pub(super) fn describe_effect(effect: &ConfigEffect) -> String {
         let vpn = pool.vpn.as_ref().map(|vpn| format!(" in VPN {vpn}")).unwrap_or_default();
         let range = pool.pool.as_deref().unwrap_or("reserved addresses outside pools");
         text.push_str(&format!(
-            "\n  {range} in {}{vpn}: {} leases will be revoked, {} will not be renewed",
+            "\n  {range} in {}{vpn}: {} lease(s) will be revoked, {} will not be renewed",
             pool.subnet, pool.leases_ended, pool.leases_not_renewed
         ));
     }
     if *addresses_freed > 0 || pools6.is_empty() {
         text.push_str(&format!(
-            "\n{addresses_freed} addresses will become available to new clients."
+            "\n{addresses_freed} address(es) will become available to new clients."
         ));
     }
     if let Some(seconds) = prefixes_wait_seconds {
         text.push_str(&format!(
-            "\nSome new prefixes may overlap existing leases that have a different prefix length. \
-             Those prefixes cannot be delegated until the leases expire, which will take at most \
-             {}.",
+            "\nSome new prefixes may overlap prefixes of a different length that are still leased \
+             to clients. The affected new prefixes cannot be delegated until the leases expire, \
+             which will take at most {}.",
             ops_config::value::display_duration((*seconds).into())
         ));
     }
@@ -391,7 +392,7 @@ fn since(api: &AdminClient, named: &str, running: &Config) -> Result<String> {
     }
     text.push_str(
         "\nNothing was changed. Export the active configuration with `leasehold config show`, \
-         redo your edits in that copy, and apply it",
+         redo your edits in the exported file, and apply that file",
     );
     Ok(text)
 }

@@ -29,9 +29,9 @@ pub(crate) struct ImportArguments {
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Spaces {
-    /// Treat spaces as separators between circuit-ids.
+    /// Treat spaces as separators between circuit IDs.
     Split,
-    /// Treat each cell as a single circuit-id, including any spaces.
+    /// Treat each cell as a single circuit ID, including any spaces.
     Keep,
 }
 
@@ -115,8 +115,8 @@ pub(super) fn export(arguments: &ExportArguments) -> Result<()> {
         for host in page.items {
             ensure!(
                 has_ipv6 || host.ipv6().is_none(),
-                "the export is incomplete, because IPv6 settings were added to a host reservation \
-                 while it was running; run the export again"
+                "the export is incomplete because IPv6 settings were added to a host reservation \
+                 during the export; run the export again"
             );
             // Only this cluster knows the version.
             file.write(&HostEntry { version: None, ..host })?;

@@ -29,8 +29,8 @@ pub(crate) enum Command {
     Set {
         #[command(flatten)]
         arguments: ChangeArguments,
-        /// When you move the reservation to a new device, free the old device's addresses
-        /// immediately. Use this only if the old device is no longer using them
+        /// Free the old device's addresses immediately when the reservation moves to a new device.
+        /// Use this only if the old device is no longer using them
         #[arg(long)]
         now: bool,
     },
@@ -85,12 +85,12 @@ pub(crate) struct ChangeArguments {
     /// The VPN (VRF) that the reservation belongs to, as named in network.toml
     #[arg(long)]
     vpn: Option<String>,
-    /// A subnet, such as 10.20.0.0/16. The reservation applies only to clients on that subnet's
-    /// link. Default: all links
+    /// Apply the reservation only when the client is on the same link as this subnet, such as
+    /// 10.20.0.0/16. Default: all links
     #[arg(long, value_name = "PREFIX")]
     subnet: Option<String>,
-    /// An IPv6 subnet. The reservation applies only to clients on that subnet's link. This is
-    /// equivalent to passing an IPv6 subnet to --subnet
+    /// Apply the reservation only when the client is on the same link as this IPv6 subnet.
+    /// Equivalent to passing an IPv6 subnet to --subnet
     #[arg(long, value_name = "PREFIX")]
     subnet6: Option<String>,
     /// An address to reserve (at most one per subnet). Can be repeated. Setting IPv4 addresses
@@ -151,16 +151,16 @@ pub(crate) struct KeyArguments {
     /// The client identifier (option 61), in hexadecimal
     #[arg(long, value_name = "HEX")]
     client_id: Vec<String>,
-    /// Agent Circuit ID, as text or as hexadecimal with a 0x prefix
+    /// The circuit ID, as text or as hexadecimal with a 0x prefix
     #[arg(long, value_name = "ID")]
     circuit_id: Vec<String>,
-    /// Agent Remote ID, as text or as hexadecimal with a 0x prefix
+    /// The remote ID, as text or as hexadecimal with a 0x prefix
     #[arg(long, value_name = "ID")]
     remote_id: Vec<String>,
-    /// Subscriber-ID, as text or as hexadecimal with a 0x prefix
+    /// The subscriber ID, as text or as hexadecimal with a 0x prefix
     #[arg(long, value_name = "ID")]
     subscriber_id: Vec<String>,
-    /// Relay Agent Identifier, as text or as hexadecimal with a 0x prefix
+    /// The relay ID, as text or as hexadecimal with a 0x prefix
     #[arg(long, value_name = "ID")]
     relay_id: Vec<String>,
     /// The DHCPv6 client's DUID, in hexadecimal

@@ -107,8 +107,8 @@ pub(crate) fn run(command: Command) -> Result<()> {
     let (statements, leases) = (import.report.count(Weight::Missing), import.leases.outside());
     ensure!(
         !arguments.strict || statements + leases == 0,
-        "--strict: {statements} configuration statements and {leases} leases were left out; see \
-         review.txt"
+        "--strict: {statements} configuration statement(s) and {leases} lease(s) were left out; \
+         see review.txt"
     );
     Ok(())
 }
@@ -141,14 +141,14 @@ fn write(import: &Import, folder: &Path) -> Result<()> {
         let count = import.leases.outside();
         let place = if import.has_ipv6 { "subnet or IPv6 pool" } else { "subnet" };
         println!(
-            "  {count} more leases were left out because their addresses are not in any {place} \
-             in network.toml"
+            "  {count} more lease(s) left out because the leased address is not in any {place} in \
+             network.toml"
         );
     }
     let count = |weight| import.report.count(weight);
     println!(
-        "{}: {} statements were not carried over, {} behave differently in Leasehold, and {} are \
-         not needed",
+        "{}: {} statement(s) not carried over, {} with different behavior in Leasehold, {} not \
+         needed",
         review.display(),
         count(Weight::Missing),
         count(Weight::Changed),

@@ -32,10 +32,10 @@ pub(crate) struct Arguments {
     /// Show the lease history for this DUID
     #[arg(long, value_name = "HEX", group = "key")]
     duid: Option<String>,
-    /// Show the lease history for this circuit-id or Interface-Id
+    /// Show the lease history for this circuit ID (DHCPv4) or interface ID (DHCPv6)
     #[arg(long, value_name = "TEXT|0xHEX", group = "key")]
     circuit_id: Option<String>,
-    /// Show the lease history for this remote-id
+    /// Show the lease history for this remote ID
     #[arg(long, value_name = "TEXT|0xHEX", group = "key")]
     remote_id: Option<String>,
     /// Show the lease history for clients with this host name
@@ -45,7 +45,7 @@ pub(crate) struct Arguments {
     /// 14:00:00 UTC", an RFC 2822 (email) date or a Unix timestamp
     #[arg(long, value_name = "TIME", value_parser = moment)]
     at: Option<Timestamp>,
-    /// The VPN (VRF) that the address belongs to. Default: the global address space
+    /// The VPN (VRF) that the address belongs to. Default: the global address space (no VPN)
     #[arg(long, value_name = "NAME")]
     vpn: Option<String>,
     #[command(flatten)]
@@ -117,8 +117,9 @@ fn note_if_outside_pools(api: &AdminClient, address: Ipv6Addr) {
     let is_in_pool = around.iter().flat_map(|subnet| &subnet.pools).any(|pool| has(&pool.range));
     if let Some(subnet) = around.first().filter(|_| !is_in_pool) {
         eprintln!(
-            "{address} is in the subnet {}, but not in a pool. It was probably configured by SLAAC \
-             or by hand; look in the router's neighbor cache.",
+            "{address} is in the subnet {}, but not in a pool. The address was probably \
+             configured by SLAAC or manually; to find the device, look in the router's neighbor \
+             cache.",
             subnet.prefix
         );
     }

@@ -34,7 +34,7 @@ pub(crate) enum Command {
     History(Box<history::Arguments>),
     /// Stream lease, host reservation, member and configuration events as they occur
     Watch(Box<watch::Arguments>),
-    /// List addresses that were assigned to two clients, newest first
+    /// List address conflicts (one address assigned to two clients), newest first
     Conflicts(ConflictsArguments),
     /// Import leases from another DHCP server
     Import(file::ImportArguments),
@@ -65,16 +65,16 @@ pub(crate) struct ListArguments {
     /// Filter by DUID
     #[arg(long, value_name = "HEX")]
     duid: Option<String>,
-    /// Filter by circuit-id or Interface-Id
+    /// Filter by circuit ID (DHCPv4) or interface ID (DHCPv6)
     #[arg(long, value_name = "TEXT|0xHEX")]
     circuit_id: Option<String>,
-    /// Filter by remote-id
+    /// Filter by remote ID
     #[arg(long, value_name = "TEXT|0xHEX")]
     remote_id: Option<String>,
-    /// Filter by subscriber-id
+    /// Filter by subscriber ID
     #[arg(long, value_name = "TEXT|0xHEX")]
     subscriber_id: Option<String>,
-    /// Filter by relay-id
+    /// Filter by relay ID
     #[arg(long, value_name = "TEXT|0xHEX")]
     relay_id: Option<String>,
     /// Show only leases whose host name starts with this text
@@ -98,7 +98,7 @@ pub(crate) struct ListArguments {
 pub(crate) struct OneArguments {
     /// A leased address, a delegated prefix, or any address within a delegated prefix
     ip: Leased,
-    /// The VPN (VRF) that the address belongs to. Default: the global address space
+    /// The VPN (VRF) that the address belongs to. Default: the global address space (no VPN)
     #[arg(long, value_name = "NAME", default_value = "", hide_default_value = true)]
     vpn: String,
     #[command(flatten)]

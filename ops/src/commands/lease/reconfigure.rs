@@ -13,10 +13,11 @@ pub(crate) struct Arguments {
     /// The client's IPv6 address or delegated prefix
     #[arg(required_unless_present = "subnet", conflicts_with = "subnet")]
     ip: Option<Leased>,
-    /// Reconfigure all clients in this IPv6 prefix that accept Reconfigure messages
+    /// Send a Reconfigure message to every client that has a lease within this IPv6 prefix and
+    /// supports Reconfigure
     #[arg(long, value_name = "PREFIX")]
     subnet: Option<String>,
-    /// The VPN (VRF) that the leases belong to. Default: the global address space
+    /// The VPN (VRF) that the leases belong to. Default: the global address space (no VPN)
     #[arg(long, value_name = "NAME", default_value = "", hide_default_value = true)]
     vpn: String,
     #[command(flatten)]
@@ -62,8 +63,8 @@ pub(super) fn run(Arguments { ip, subnet, vpn, target }: &Arguments) -> Result<(
         }
     }
     println!(
-        "Sending Reconfigure messages to {started} of {} clients. Any remaining clients will \
-         renew at T1.",
+        "Sending Reconfigure messages to {started} of {} clients. Any clients that are not \
+         notified will renew at their normal renewal time (T1).",
         clients.len()
     );
     failure.map_or(Ok(()), Err)

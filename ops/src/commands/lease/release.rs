@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 pub(crate) struct Arguments {
     /// A leased address, a delegated prefix, or any address within a delegated prefix
     ip: Leased,
-    /// The VPN (VRF) that the address belongs to. Default: the global address space
+    /// The VPN (VRF) that the address belongs to. Default: the global address space (no VPN)
     #[arg(long, value_name = "NAME", default_value = "", hide_default_value = true)]
     vpn: String,
     /// Free the address immediately. Use this only if the device is no longer using the address

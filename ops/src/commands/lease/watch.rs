@@ -19,7 +19,7 @@ const ID: &str = "id: ";
 
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
-    /// Show the events that follow the event with this id. Default: show only new events
+    /// Start the stream after this event ID. Default: show only new events
     #[arg(long, value_name = "ID")]
     after: Option<String>,
     /// Show only these event types (a comma-separated list, such as lease_began,lease_ended)

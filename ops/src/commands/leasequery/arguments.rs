@@ -40,21 +40,21 @@ pub(crate) struct Arguments {
     /// DHCPv6: query by the client's DUID
     #[arg(long, value_name = "HEX")]
     duid: Option<String>,
-    /// Query by remote-id
+    /// Query by remote ID
     #[arg(long, value_name = "TEXT|0xHEX")]
     remote_id: Option<String>,
     /// DHCPv6: the enterprise number to send in the Remote-ID option. Not needed when querying
     /// Leasehold servers
     #[arg(long, value_name = "N", requires = "remote_id")]
     enterprise: Option<u32>,
-    /// Query by relay-id
+    /// Query by relay ID
     #[arg(long, value_name = "TEXT|0xHEX")]
     relay_id: Option<String>,
     /// DHCPv6: query by link address. When combined with another query type, this option limits the
     /// query to that link
     #[arg(long, value_name = "ADDRESS")]
     link: Option<Ipv6Addr>,
-    /// Query all configured addresses (DHCPv4) or all leases (DHCPv6)
+    /// Request the state of every address that the server manages (DHCPv4), or every lease (DHCPv6)
     #[arg(long)]
     all: bool,
     /// Stream lease changes (active leasequery, RFC 7724 and 7653). With --all, the current leases
@@ -65,12 +65,12 @@ pub(crate) struct Arguments {
     /// --remote-id queries
     #[arg(long, conflicts_with = "tcp")]
     udp: bool,
-    /// Use TCP (bulk leasequery). This is the default for queries that do not default to UDP (see
-    /// --udp)
+    /// Use TCP (bulk leasequery). This is the default for all query types except those listed under
+    /// --udp
     #[arg(long)]
     tcp: bool,
-    /// The leasequery variant that the servers implement: the published RFCs or the earlier
-    /// Internet-Drafts
+    /// The version of the leasequery protocol that the servers implement: the published RFCs or the
+    /// earlier Internet-Drafts
     #[arg(long, value_enum, default_value_t)]
     dialect: DialectName,
     /// The message type and option codes that the servers use, such as
@@ -267,8 +267,8 @@ fn numbers(text: &str) -> Result<CodePoints, String> {
             "status-code" => numbers.status_code = OptionCode(number),
             _ => {
                 return Err(format!(
-                    "`{name}` is not the name of a leasequery message type or option whose code \
-                     can be configured"
+                    "`{name}` is not a configurable leasequery message type or option; use a name \
+                     such as lease-data or status-code"
                 ));
             }
         }

@@ -38,7 +38,8 @@ impl Family for QueryFormat {
         match query.key {
             QueryKey::Address(address) => {
                 format!(
-                    "has no data about {address}; the address may not be configured on that server"
+                    "has no data about {address}; the address may be outside the subnets and \
+                     pools that the server manages"
                 )
             }
             _ => NO_LEASE.to_owned(),
@@ -145,8 +146,8 @@ fn show<F: Family>(
         let hint =
             if arguments.show_all { "" } else { "; add --show-all to see every server's answer" };
         eprintln!(
-            "leasehold: the servers disagree about {disputed} addresses; showing the most recent \
-             answer{hint}"
+            "leasehold: the servers disagree about {disputed} address(es); showing the most \
+             recent answer{hint}"
         );
     }
     Ok(verdict::<F>(&plan.queries, &collected.reports, collected.known.len()))
@@ -165,8 +166,7 @@ fn verdict<F: Family>(
         }
         if report.ignored_count > 0 {
             eprintln!(
-                "leasehold: {} sent {} records that do not match the query; these records were \
-                 ignored",
+                "leasehold: {} sent {} record(s) that did not match the query and will be ignored",
                 report.server, report.ignored_count
             );
         }

@@ -16,7 +16,8 @@ fn an_answer_without_records_is_explained() {
     let unknown = explained(address(), QueryOutcome::Unknown).expect("an explanation");
     assert_eq!(
         unknown,
-        "has no data about 10.0.0.9; the address may not be configured on that server"
+        "has no data about 10.0.0.9; the address may be outside the subnets and pools that the \
+         server manages"
     );
     assert_eq!(explained(address(), QueryOutcome::Complete), None);
     let unknown = explained(QueryKey::RemoteId(b"modem".to_vec()), QueryOutcome::Unknown);

@@ -36,7 +36,7 @@ pub(super) struct SubnetArguments {
     /// The VPN (VRF) that the subnet belongs to, as named in network.toml
     #[arg(long)]
     vpn: Option<String>,
-    /// The address family, if the subnet is specified by name. Default: ipv4
+    /// Whether the subnet name refers to an IPv4 or an IPv6 subnet. Default: ipv4
     #[arg(long, value_name = "ipv4|ipv6", value_parser = one_family)]
     family: Option<Family>,
 }
@@ -95,8 +95,8 @@ struct ValueArguments {
     /// The shared network that the subnet belongs to
     #[arg(long, value_name = "NAME")]
     network: Option<String>,
-    /// A relay agent address that is outside the subnet. Requests relayed from this address are
-    /// served from the subnet. Can be repeated
+    /// The address of a relay agent whose clients should get addresses from this subnet. Needed
+    /// only if the relay agent's address is outside the subnet. Can be repeated
     #[arg(long = "relay", value_name = "ADDRESS")]
     relays: Vec<String>,
 }

@@ -69,7 +69,10 @@ pub(crate) fn member_toml(
          \n[member]\n"
     );
     if let Some(id) = id {
-        text += &line(format!("id = {id}"), "must be unique in the cluster; never reuse an id");
+        text += &line(
+            format!("id = {id}"),
+            "must be unique in the cluster; do not reuse a former member's ID",
+        );
     }
     if !name.is_empty() {
         text += &format!("name = {name:?}\n");

@@ -61,7 +61,7 @@ pub(crate) struct Arguments {
     /// cluster. Reads the join token from standard input
     #[arg(long, value_name = "HOST[:PORT]")]
     join: Option<String>,
-    /// This member's id, which must not have been used in the cluster before. Default: chosen by
+    /// This member's ID, which must not have been used in the cluster before. Default: chosen by
     /// the cluster
     #[arg(long, value_name = "ID")]
     id: Option<NonZeroU32>,
@@ -181,8 +181,8 @@ fn check_admin(wanted: &AdminSettings, config: &MemberConfig) -> Result<()> {
     }
     if !names.is_empty() && CaNames::of(names.clone()) != config.admin.ca_names {
         bail!(
-            "--ca-name: the names differ from those already configured. If the cluster has not \
-             been created yet, set ca_names = {names:?} {restart}"
+            "--ca-name: the specified names differ from those in member.toml. If the cluster has \
+             not been created yet, set ca_names = {names:?} {restart}"
         );
     }
     Ok(())
@@ -289,7 +289,8 @@ fn confirm_clients(
     let (interface, mut plans, mut others) = (&interfaces[name], Vec::new(), Vec::new());
     println!("Looking for other DHCP servers on {name} ...");
     // Any bits of a random number are random, too.
-    let xid = SystemClock.draw().context("cannot get random numbers from the system")? as u32;
+    let xid =
+        SystemClock.draw().context("cannot read from the system's random number generator")? as u32;
     let cannot_send = || {
         format!(
             "cannot send packets on {name}; run this command as root, and check that the \
