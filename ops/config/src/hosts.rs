@@ -71,9 +71,11 @@ pub fn changed_host(
         || kept.as_ref().is_some_and(|kept| kept.subnet6().is_some());
     if subnet.is_none() && has_subnet6 && !(entry.address.is_empty() && entry.client_id.is_empty())
     {
-        return Err("subnet: an IPv4 subnet is required as well as `ipv6.subnet`; otherwise, the \
+        return Err(
+            "subnet: an IPv4 subnet is required when `ipv6.subnet` is set; otherwise, the \
             reservation would not apply to DHCPv4"
-            .into());
+                .into(),
+        );
     }
     if subnet.is_none()
         && !has_subnet6
@@ -108,8 +110,8 @@ pub fn changed_host(
         };
         if places.contains(&place.prefix) {
             return Err(format!(
-                "address: {address} is a second address in {}; a host can have only one address \
-                 per subnet",
+                "address: {address} would be this host's second address in {}; a host can have \
+                 only one address per subnet",
                 place.prefix
             ));
         }

@@ -93,7 +93,8 @@ fn addresses(
         };
         if addresses.iter().any(|other| subnet.prefix.contains(*other)) {
             return Err(format!(
-                "{address} is a second address in {}; a host can have only one address per subnet",
+                "{address} would be this host's second address in {}; a host can have only one \
+                 address per subnet",
                 subnet.prefix
             ));
         }

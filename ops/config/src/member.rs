@@ -589,8 +589,7 @@ fn read_admin(
     {
         let problem = format!(
             "missing; specify a certificate and key (TLS is required because {listen} is not a \
-             loopback address, and the built-in CA cannot issue the certificate when `peer.tls` \
-             is set)"
+             loopback address; the cluster's built-in CA is not available when `peer.tls` is set)"
         );
         section.fail("tls", problem);
     }

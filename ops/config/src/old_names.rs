@@ -30,8 +30,8 @@ pub(crate) fn partner_down_table(order: ConfigValue<'_>) -> Option<Section<'_>> 
     }
     let after = order.text()?;
     order.fail(format!(
-        "must specify which member may declare its partner down; use a value such as {{ member = \
-         1, after = {after:?} }}"
+        "must specify which member may automatically declare its partner down; use a value such \
+         as {{ member = 1, after = {after:?} }}"
     ));
     None
 }

@@ -142,7 +142,7 @@ fn a_bad_network_is_refused_with_line_key_and_reason() {
             "n.toml:2: cluster.auto_partner_down.member: missing; specify the ID of the member \
              that may automatically declare its partner down",
             "n.toml:2: cluster.auto_partner_down.after: this delay is too short, so a restart of \
-             the partner could be mistaken for a failure; use at least \"1m\"",
+             the other server could be mistaken for a failure; use at least \"1m\"",
         ],
     );
     check("[cluster]\nmclt = 3600", &["n.toml:2: cluster.mclt: must be a quoted string"]);
@@ -181,8 +181,8 @@ fn a_bad_network_is_refused_with_line_key_and_reason() {
     );
     check(
         "[lease]\nrebind = \"90m\"",
-        &["n.toml:2: lease.rebind: `rebind` is a duration rather than a fraction, so `renew` \
-             must also be a duration, such as \"30m\""],
+        &["n.toml:2: lease.rebind: `rebind` is a duration rather than a fraction of the lease \
+            time, so `renew` must also be a duration, such as \"30m\""],
     );
     check(
         "[lease]\nrenew = 2.0",
@@ -327,9 +327,9 @@ fn a_bad_member_is_refused_with_line_key_and_reason() {
             "{peer}[peer.tls]\ncertificate = \"c\"\nkey = \"k\"\nca = \"a\"\n\
              [admin]\nlisten = \"10.0.0.1:1\""
         ),
-        &["m.toml:11: admin.tls: missing; specify a certificate and key (TLS is required \
-             because 10.0.0.1:1 is not a loopback address, and the built-in CA cannot issue the \
-             certificate when `peer.tls` is set)"],
+        &["m.toml:11: admin.tls: missing; specify a certificate and key (TLS is required because \
+            10.0.0.1:1 is not a loopback address; the cluster's built-in CA is not available when \
+            `peer.tls` is set)"],
     );
     check(
         &format!("{peer}[admin.tls]\nkey = \"k\""),

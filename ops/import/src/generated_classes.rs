@@ -99,8 +99,9 @@ impl GeneratedClasses {
         } else {
             host.parameters = Parameters { lease: LeaseTimes::default(), when: Vec::new(), ..all };
             let advice = "This host's conditional settings and lease times were not imported, \
-                because too many hosts have such settings. If needed, set its lease time \
-                (`lease`) and boot script (`boot.script`) in hosts.jsonl.";
+                because each such host needs a class and the number of classes is limited. If \
+                needed, set the host's lease time (`lease`) and boot script (`boot.script`) in \
+                hosts.jsonl.";
             report.missing(&host.place, &format!("host {}", host.name), advice);
         }
     }

@@ -174,7 +174,7 @@ pub(crate) fn settle(hosts: Vec<Host>, network: &Network, report: &mut ImportRep
     for mut host in hosts {
         if host.subnet.is_some_and(|subnet| prefixes.binary_search(&subnet).is_err()) {
             let advice =
-                "This host's subnet was not imported. Add the host manually in another subnet.";
+                "This host's subnet was not imported. Add the host to another subnet manually.";
             report.missing(&host.place, &format!("host {}", host.name), advice);
             continue;
         }

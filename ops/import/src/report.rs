@@ -102,10 +102,11 @@ impl ImportReport {
 const HEADINGS: [(Weight, &str); 3] = [
     (
         Weight::Missing,
-        "NOT CARRIED OVER. Clients may be served differently until you have done what stands here.",
+        "NOT CARRIED OVER. Clients may be served differently until you have completed these \
+         steps.",
     ),
-    (Weight::Changed, "CARRIED OVER WITH A DIFFERENCE. Check that it is what you want."),
-    (Weight::Unneeded, "NOT NEEDED ANY MORE. Nothing has to be done."),
+    (Weight::Changed, "CARRIED OVER WITH A DIFFERENCE. Check that the new behavior is acceptable."),
+    (Weight::Unneeded, "NOT NEEDED ANY MORE. No action is required."),
 ];
 
 impl fmt::Display for ImportReport {

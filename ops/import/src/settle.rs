@@ -97,10 +97,8 @@ impl Network {
             let mut room = CONDITIONALS_MAX - outer_len;
             level.when.retain(|when| {
                 let reason = when.condition.text().err();
-                let reason =
-                    reason
-                        .or((room == 0)
-                            .then(|| "This scope has too many conditional settings.".into()));
+                let reason = reason.or((room == 0)
+                    .then(|| "This scope has too many conditional settings to import.".into()));
                 match &reason {
                     Some(reason) => {
                         let advice = format!("{reason} Add a [[class]] for these clients.");
@@ -136,7 +134,7 @@ impl Network {
             let is_left_out = is_outer && subnet.pools.is_empty();
             if is_left_out {
                 let advice = "This subnet has no pools and encloses other subnets. Subnets must \
-                    not overlap, so it was skipped.";
+                    not overlap, so this subnet was skipped.";
                 report.changed(&subnet.place, &format!("subnet {}", subnet.prefix), advice);
             }
             !is_left_out
@@ -240,9 +238,9 @@ pub(crate) fn settle_classes<'p>(
         let members = class.condition.members().into_iter();
         let members: Vec<String> = members.map(str::to_owned).collect();
         if members.iter().any(|name| all.contains(name) && !before.contains(&name[..])) {
-            let advice = "The expression refers to a class that is defined later. Move that \
-                class before this one, and write the `match` expression manually. Until you do, \
-                this class matches no clients.";
+            let advice = "The expression refers to a class that is defined later. Move the \
+                referenced class above this class, and write the `match` expression manually. \
+                Until you do, this class matches no clients.";
             report.missing(&class.place, &class.name, advice);
             class.condition = Condition::Nobody;
         }
@@ -253,8 +251,8 @@ pub(crate) fn settle_classes<'p>(
     let by_host = hosts.iter().flat_map(|host| host.classes.iter().map(|name| (name, &host.place)));
     absent.extend(by_pool.chain(by_host).map(|(name, place)| (name.clone(), place.clone())));
     for (name, place) in absent.into_iter().filter(|(name, _)| !all.contains(name)) {
-        let advice = "This class was not defined, so the importer created it. It contains only \
-            the hosts that are assigned to it in hosts.jsonl.";
+        let advice = "This class was referenced but not defined, so the importer created it. The \
+            class contains only the hosts that are assigned to it in hosts.jsonl.";
         report.changed(&place, &format!("class {name}"), advice);
         classes.insert(0, Class::new(name, &place, Condition::Nobody));
     }

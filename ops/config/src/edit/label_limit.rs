@@ -47,7 +47,12 @@ pub(super) fn check(
         let label = new.labels.iter().filter(is_new).find(|it| foreign_labels.contains(it));
         let name = new.name.as_ref().filter(|_| known.is_none_or(|known| known.name != new.name));
         let name = name.filter(|name| foreign_names.contains(name));
-        let label = label.map(|label| format!("the label `{label}` is in use on other subnets"));
+        let label = label.map(|label| {
+            format!(
+                "the label `{label}` is already used by other \
+            subnets"
+            )
+        });
         label.or(name.map(|name| format!("another subnet is already named {name}")))
     };
     let mut reasons = changed.filter_map(|(known, new)| {
@@ -97,8 +102,8 @@ fn reach_in_ipv6(
     let has_more = |new: &[String], known: &[String]| new.iter().any(|it| !known.contains(it));
     if has_more(&new.relays, &known.relays) || has_more(&new.interface_ids, &known.interface_ids) {
         return Some(
-            "adding entries to `relays` or `interface_ids` could attract clients that belong to \
-             other subnets"
+            "adding entries to `relays` or `interface_ids` could cause this subnet to be selected \
+             for clients that belong to other subnets"
                 .to_owned(),
         );
     }

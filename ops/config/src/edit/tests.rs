@@ -260,7 +260,11 @@ fn a_limited_caller_cannot_reach_other_subnets() {
     check(own(|it| drop(it.clients.insert("name_suffix".into(), "a.org".into()))), "DNS");
     check(own(|it| it.reservation.push(entry(json!({"hostname": "wpad"})))), "DNS");
     check(own(|it| it.clients = entry(json!({"dns": {"client_domain": true}}))), "DNS");
-    check(own(|it| it.labels.push("south".into())), "the label `south` is in use on other subnets");
+    check(
+        own(|it| it.labels.push("south".into())),
+        "the label `south` is already used by other \
+        subnets",
+    );
     let namesake = json!({"prefix": "10.3.0.0/24", "name": "Lab"});
     check(
         Edit::SyncSubnets("north".into(), vec![entry(namesake)]),

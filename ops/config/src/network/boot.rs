@@ -49,8 +49,8 @@ impl BootKeys {
         let field = |name: &str| match FIELDS.iter().find(|(known, _)| *known == name) {
             Some((_, field)) if given & field == 0 => Ok(*field),
             Some(_) => Err(format!(
-                "`{name}` is set, but is also suppressed by the `without` list; \
-                    remove either the setting or the list entry"
+                "`{name}` is set, but is also suppressed by the `without` list (the fields to \
+                 omit from replies); remove either the setting or the list entry"
             )),
             None => Err(format!(
                 "`{name}` is not a valid field; use {}",

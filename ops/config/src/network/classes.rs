@@ -31,7 +31,7 @@ pub(super) fn read(root: &mut Section<'_>, cluster: &Layer<'_>) -> Vec<Class> {
             known.limit_numbers().any(|it| class.limit_numbers().any(|own| own == it))
         }) {
             item.fail(format!(
-                "the class names {} and {} cause an internal hash collision; rename one of them",
+                "the class names {} and {} hash to the same internal ID; rename one of them",
                 class.name, twin.name
             ));
         } else if classes.len() >= CLASSES_MAX {
@@ -40,8 +40,8 @@ pub(super) fn read(root: &mut Section<'_>, cluster: &Layer<'_>) -> Vec<Class> {
         } else if questions > CLASS_QUESTIONS_MAX {
             item.fail(format!(
                 "the class expressions contain more than {CLASS_QUESTIONS_MAX} comparisons in \
-                 total; to reduce the number, compare a field with a list of values, which \
-                 counts as one comparison"
+                 total; combine comparisons of the same field into one `in` list, which counts as \
+                 a single comparison"
             ));
             break;
         } else {

@@ -48,8 +48,8 @@ pub(super) fn read_list<T>(
     for item in list.map(|item| item.items()).unwrap_or_default() {
         if all.len() + outer.len() >= CONDITIONALS_MAX {
             item.fail(format!(
-                "too many `when` entries (the limit is {} per scope, including inherited \
-                 entries); merge entries that set the same values",
+                "too many `when` entries (the limit is {} per section, including entries \
+                 inherited from enclosing sections); merge entries that set the same values",
                 CONDITIONALS_MAX
             ));
             break;

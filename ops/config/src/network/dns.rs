@@ -51,8 +51,8 @@ pub(super) fn read<'a>(mut section: Section<'a>, vpns: &Vpns<'a>) -> DnsSettings
         let labels = zone.name.strip_suffix(IP6_ARPA).unwrap_or_default();
         if labels.len() >= 64 || !labels.chunks(2).all(is_nibble) {
             item.fail(
-                "the zone name does not correspond to an IPv6 prefix; list the hex digits in \
-                 reverse order, such as \"8.b.d.0.1.0.0.2.ip6.arpa\" for 2001:db8::/32",
+                "the zone name does not correspond to an IPv6 prefix; write the prefix's hex \
+                 digits in reverse order, as in \"8.b.d.0.1.0.0.2.ip6.arpa\" for 2001:db8::/32",
             );
         }
         let prefix = match (classless, zone.name.strip_suffix(REVERSE_ROOT)) {

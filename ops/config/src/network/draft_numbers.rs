@@ -92,9 +92,9 @@ fn refuse_assigned_type(number: &Number<'_>, by_requestor: bool) {
     match is_lease_query {
         true if by_requestor => {}
         true => item.fail(
-            "message type 10 is also DHCPLEASEQUERY in RFC 4388; choose another number, or set \
-             dialect = \"draft\" in [[leasequery.requestor]] for each requestor that uses the \
-             pre-RFC leasequery protocol",
+            "message type 10 is already assigned to DHCPLEASEQUERY in RFC 4388; choose another \
+             number, or set dialect = \"draft\" in [[leasequery.requestor]] for each requestor \
+             that uses the pre-RFC leasequery protocol",
         ),
         false => item.fail(format!(
             "{} is assigned to another message type ({assigned}); choose 19 or above, or set \

@@ -26,7 +26,10 @@ pub(super) fn read(list: Option<ConfigValue<'_>>) -> Vec<Hook> {
         section.finish();
         let Some(url) = url else { continue };
         if hooks.iter().any(|known| known.url == url) {
-            item.fail(format!("{url} is listed twice; put all its events in one [[hook]]"));
+            item.fail(format!(
+                "{url} is listed twice; list all events for this URL in one \
+                [[hook]]"
+            ));
         }
         hooks.push(Hook { url, secret: secret.unwrap_or_default(), events });
     }

@@ -163,8 +163,8 @@ pub(super) fn misordered(renew: LeasePart, rebind: LeasePart) -> Option<&'static
             Some("renew must be less than rebind; typical values are 1/2 and 7/8 of the lease time")
         }
         (LeasePart::Permille(_), LeasePart::Seconds(_)) => Some(
-            "`rebind` is a duration rather than a fraction, so `renew` must also be a \
-                duration, such as \"30m\"",
+            "`rebind` is a duration rather than a fraction of the lease time, so `renew` must \
+             also be a duration, such as \"30m\"",
         ),
         _ => None,
     }

@@ -57,9 +57,9 @@ fn requestor_prefix(item: &ConfigValue<'_>, subnets: &[Subnet]) -> Option<Prefix
     let mut pools = global.flat_map(|subnet| &subnet.pools);
     if let Some(pool) = pools.find(|pool| pool.intersection(&prefix.range()).is_some()) {
         item.warn(format!(
-            "{prefix} overlaps pool {pool}, so clients could query the MAC address, subscriber \
-             line and host name of any subscriber; list only the addresses of requestors, such \
-             as \"192.0.2.1/32\""
+            "{prefix} overlaps pool {pool}, so clients could query the server for any other \
+             client's MAC address, subscriber line and host name; list only the addresses of \
+             requestors, such as \"192.0.2.1/32\""
         ));
     }
     Some(prefix)
@@ -79,9 +79,9 @@ fn requestor_prefix6(item: &ConfigValue<'_>, network: &Settings6) -> Option<Pref
         .chain(delegated.flat_map(|pool| &pool.ranges));
     if let Some(pool) = pools.find(|pool| pool.intersection(&prefix.range()).is_some()) {
         item.warn(format!(
-            "{prefix} overlaps pool {pool}, so clients could query the DUID and subscriber line \
-             of any subscriber; list only the addresses of requestors, and exclude them from \
-             pools"
+            "{prefix} overlaps pool {pool}, so clients could query the server for any other \
+             client's DUID and subscriber line; list only the addresses of requestors, and \
+             exclude those addresses from pools"
         ));
     }
     Some(prefix)
@@ -331,7 +331,10 @@ fn take_certificate_name(section: &mut Section<'_>) -> Option<String> {
     section.take("certificate_name").and_then(|item| {
         let name = item.text()?;
         if name.is_empty() {
-            item.fail("must not be empty; remove this key to accept any certificate name");
+            item.fail(
+                "must not be empty; remove this key to accept any name in the requestor's \
+                certificate",
+            );
         }
         Some(name.to_owned())
     })

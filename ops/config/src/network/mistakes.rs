@@ -89,8 +89,8 @@ fn warn_if_in_pool(draft: &SubnetDraft<'_>, what: &str, address: Ipv4Addr) {
     {
         item.warn(format!(
             "{pool} includes the {what} {address}; Leasehold will never assign this address to a \
-             client, but you should add exclude = [\"{address}\"] and exclude any other static \
-             addresses in the pool"
+             client, but you should add exclude = [\"{address}\"] and also exclude any other \
+             statically assigned addresses from the pool"
         ));
     }
 }

@@ -190,7 +190,10 @@ fn read_cluster(mut cluster: Section<'_>, settings: &mut Settings) {
     {
         match u16::try_from(seconds) {
             Ok(seconds) => settings.takeover_secs = seconds,
-            Err(_) => item.fail("must fit in the 16-bit `secs` field; use at most \"18h\""),
+            Err(_) => item.fail(
+                "must fit in the 16-bit `secs` field of the DHCP header; use at \
+                most \"18h\"",
+            ),
         }
     }
     if let Some(order) = cluster.take("auto_partner_down").and_then(old_names::partner_down_table) {
@@ -239,8 +242,8 @@ fn read_auto_partner_down(mut order: Section<'_>) -> Option<AutoPartnerDown> {
         let seconds = item.parse(value::duration)?;
         if seconds < AUTO_PARTNER_DOWN_MIN {
             item.fail(
-                "this delay is too short, so a restart of the partner could be mistaken for a \
-                 failure; use at least \"1m\"",
+                "this delay is too short, so a restart of the other server could be mistaken for \
+                 a failure; use at least \"1m\"",
             );
         }
         Some(seconds)

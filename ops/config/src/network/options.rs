@@ -191,7 +191,8 @@ fn by_name(name: &str, item: &ConfigValue<'_>, definitions: &Definitions) -> Opt
     if code.is_private_for_clients() {
         item.fail(format!(
             "option {code} is reserved for leasequery; to send clients an option with the same \
-             code, give it a name of your own, such as my-option = {{ code = {}, value = \"…\" }}",
+             code, define the option under a custom name, such as my-option = {{ code = {}, value \
+             = \"…\" }}",
             code.0
         ));
         return None;

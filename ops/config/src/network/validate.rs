@@ -81,8 +81,8 @@ fn ignored_client_ids(drafts: &[SubnetDraft<'_>]) {
         for (reservation, item) in &draft.reservations {
             if matches!(reservation.key, ReservationKey::ClientIdentifier(_)) {
                 item.fail(
-                    "this reservation uses `client-id`, but `ignore_client_id` is set on its \
-                     link; use `mac` instead",
+                    "this reservation uses `client-id`, but `ignore_client_id` is set for a \
+                     subnet on this link; use `mac` instead",
                 );
             }
         }

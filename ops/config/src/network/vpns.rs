@@ -30,7 +30,7 @@ impl<'a> Vpns<'a> {
             known.entry(vpn.number()).or_insert_with(|| (vpn.clone(), item.clone()));
         if *first != vpn {
             item.fail(format!(
-                "the names of VPNs {} and {} (in {}) cause an internal hash collision ({:08x}); \
+                "the names of VPNs {} and {} (in {}) hash to the same internal ID ({:08x}); \
                  rename one of them",
                 vpn_text(&vpn).unwrap_or_default(),
                 vpn_text(first).unwrap_or_default(),

@@ -10,8 +10,8 @@ const MENU: &str = "Leasehold does not generate PXE menus. Instead, add a [[clas
     client architecture and set its boot file; see docs/operate/network-boot.md.";
 const SCRIPT: &str = "Leasehold does not run scripts. To act on lease events, use a webhook \
     (`[[hook]]`) or `leasehold lease watch`.";
-const NAMES: &str = "This setting affects names in dnsmasq's built-in DNS server. For dynamic \
-    DNS, see `[clients.dns]`.";
+const NAMES: &str = "This setting affects only the names served by dnsmasq's built-in DNS server. \
+    For dynamic DNS, see `[clients.dns]`.";
 
 /// Lines by the beginnings of their names. The first one that fits counts.
 const ADVICE: &[(&str, Weight, &str)] = &[
@@ -55,8 +55,8 @@ const ADVICE: &[(&str, Weight, &str)] = &[
     (
         "dhcp-proxy",
         Missing,
-        "To route renewals through the relay agent, configure it to send the Server Identifier \
-         Override sub-option (RFC 5107).",
+        "To route renewals through the relay agent, configure the relay agent to send the Server \
+         Identifier Override sub-option (RFC 5107).",
     ),
     (
         "dhcp-reply-delay",

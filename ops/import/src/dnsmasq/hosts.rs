@@ -179,7 +179,7 @@ impl Importer<'_> {
             host.subnet = host.addresses.first().and_then(|it| Prefix::find(&prefixes, *it));
             if host.subnet.is_none() && !host.addresses.is_empty() {
                 let advice = "This address is not in any subnet that has a `dhcp-range`, so \
-                    dnsmasq never used it.";
+                    dnsmasq never assigned the address.";
                 self.report.unneeded(&host.place, &format!("host {}", host.name), advice);
                 continue;
             }

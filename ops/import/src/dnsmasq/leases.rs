@@ -34,8 +34,8 @@ pub(super) fn read(
             None if is_ipv6
                 || matches!(words[..], [] | ["duid" | "vendorclass" | "agent-info", ..]) => {}
             None => {
-                let advice = "This line is not a dnsmasq lease. Copy the file again while dnsmasq is \
-                     stopped.";
+                let advice = "This line is not a dnsmasq lease record. Copy the file again while \
+                    dnsmasq is stopped.";
                 report.missing(&FileLine { file: Arc::clone(&file), line }, text, advice);
             }
         }

@@ -72,9 +72,9 @@ impl Importer<'_> {
             let on_link = Condition::on_links([subnet.link()].into_iter());
             self.generated.ignore(on_link.and(served.not()), &subnet.place);
         } else if served != Condition::ALWAYS {
-            let advice = "dnsmasq served this host only if it matched the tags on a `dhcp-range` \
-                in its subnet. Leasehold always assigns the reserved address. If the host should \
-                not be served, mark its reservation as `blocked`.";
+            let advice = "dnsmasq served this host only if the host matched the tags on a \
+                `dhcp-range` in its subnet. Leasehold always assigns the reserved address. If the \
+                host should not be served, mark its reservation as `blocked`.";
             let shown = format!("a host in {prefix}");
             hosts.iter().for_each(|place| self.report.changed(place, &shown, advice));
         }
@@ -198,8 +198,8 @@ impl Importer<'_> {
     /// Returns the settings by which a level differs from the one around it.
     fn parameters(&mut self, level: &Level, outer: &Level, place: &FileLine) -> Parameters {
         for code in level.too_many.difference(&outer.too_many) {
-            let advice = "The value of this option depends on too many tags. Set it in a \
-                [[class]] for each tag.";
+            let advice = "The value of this option depends on too many tags to be imported. Set \
+                the option in a [[class]] for each tag.";
             self.report.missing(place, &format!("option {code}"), advice);
         }
         let mut own = Parameters::default();
@@ -299,8 +299,8 @@ impl Importer<'_> {
             let own = domain.addresses.as_ref().filter(overlaps);
             if own.is_some_and(|own| !own.contains(&first) || !own.contains(&last)) {
                 let advice = "This domain applies to an address range that covers only part of a \
-                    subnet. The importer set it on the pools that start within that range. For \
-                    host reservations, set the domain under `options` in hosts.jsonl.";
+                    subnet. The importer set the domain on the pools that start within that \
+                    range. For host reservations, set the domain under `options` in hosts.jsonl.";
                 self.report.changed(&domain.place, &format!("domain={}", domain.name), advice);
             }
         }

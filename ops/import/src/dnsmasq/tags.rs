@@ -148,8 +148,8 @@ impl Tags {
             report.missing(
                 place,
                 "tag-if",
-                "The condition is too complex for a single expression. Add a [[class]] for these \
-                 clients manually.",
+                "The condition is too complex for a single expression. Manually add a [[class]] \
+                 that matches the intended clients.",
             );
         });
         for (place, filter) in filters.chain(self.rules.iter().map(|it| (&it.0, &it.2))) {

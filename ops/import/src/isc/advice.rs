@@ -24,7 +24,7 @@ const DNS: &str = "Leasehold always updates DNS according to RFC 4703, with DHCI
 const OPTION_VERBS: &str = "Leasehold does not support `append`, `prepend`, `default` or \
     `supersede`. Set the option's complete value in `options`.";
 const ALWAYS: &str = "This behavior is always enabled in Leasehold.";
-const NEVER: &str = "Leasehold has no equivalent setting. Clients can be served without it.";
+const NEVER: &str = "Leasehold has no equivalent setting and does not need one to serve clients.";
 
 /// Statements by their first word.
 const STATEMENTS: &[(&str, Weight, &str)] = &[
@@ -70,7 +70,8 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     (
         "dhcp-cache-threshold",
         Unneeded,
-        "Leasehold does not need lease caching, because it stores renewals efficiently.",
+        "Leasehold does not need lease caching, because writing a renewal to its lease database \
+         is inexpensive.",
     ),
     ("dhcpv6-lease-file-name", Unneeded, IPV6),
     ("dhcpv6-pid-file-name", Unneeded, IPV6),
@@ -137,7 +138,7 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
         "log-threshold-high",
         Missing,
         "Monitor pool usage with the `leasehold_free_addresses` metric. deploy/alerts.yml \
-         includes an alert rule for it.",
+         includes an alert rule for this metric.",
     ),
     (
         "log-threshold-low",
@@ -158,8 +159,8 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     (
         "one-lease-per-client",
         Missing,
-        "A client that moves to another link keeps its old lease until it expires. Use short \
-         lease times for mobile clients.",
+        "A client that moves to another link keeps its old lease until the lease expires. Use \
+         short lease times for mobile clients.",
     ),
     ("parse-vendor-option", Missing, PROGRAM),
     ("persist-eui-64-leases", Unneeded, IPV6),
@@ -194,8 +195,8 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     (
         "update-conflict-detection",
         Changed,
-        "Conflict handling is configured per zone. By default, a client cannot take over an \
-         existing DNS name. To turn conflict detection off, set `take_over = \"all\"` in the \
+        "DNS name conflict handling is configured per zone. By default, a client cannot take over \
+         an existing DNS name. To turn conflict detection off, set `take_over = \"all\"` in the \
          relevant [[dns.zone]].",
     ),
     (

@@ -151,9 +151,9 @@ impl Importer<'_> {
             None => among(&subclasses.iter().collect::<Vec<_>>(), &draft.place),
         };
         if groups.is_none() {
-            let advice = "Too many subclasses have their own settings, so all of them were \
-                imported with the parent class's settings. Add host reservations for the clients \
-                that need different settings.";
+            let advice = "Too many subclasses have their own settings, so every subclass was \
+                imported with only the parent class's settings. Add host reservations for the \
+                clients that need different settings.";
             self.report.missing(&draft.place, &draft.shown, advice);
         }
         own.unwrap_or(Condition::ALWAYS).and(listed)

@@ -83,9 +83,10 @@ impl Importer<'_> {
             }
             let keys = &draft.host.keys;
             if roams_by_mac && !has_one_link && keys.iter().all(|key| key.0 == KeyKind::ClientId) {
-                let advice = "When this client was on a link without its fixed address, dhcpd \
-                    also looked it up by MAC address. If hosts.jsonl has another reservation for \
-                    the client's MAC address, add this `client-id` to that reservation.";
+                let advice = "On links where this host has no fixed address, dhcpd also looked \
+                    for a host declaration that matched the client's MAC address. If hosts.jsonl \
+                    has another reservation for the client's MAC address, add this `client-id` to \
+                    that reservation.";
                 self.report.changed(
                     &draft.host.place,
                     &format!("host {}", draft.host.name),
@@ -133,10 +134,10 @@ impl Importer<'_> {
         for (place, shown) in
             self.hosts_of_classes.iter().filter(|_| self.uses_known || refuses_unknown)
         {
-            let advice = "This class has so many members that they were imported as host \
-                reservations. As a result, they now count as `known` clients. To treat them as \
-                unknown, append `and not member \"CLASS\"` to each expression that uses `known`, \
-                replacing CLASS with the name of this class.";
+            let advice = "This class lists too many clients for one expression, so they were \
+                imported as host reservations. As a result, they now count as `known` clients. To \
+                treat them as unknown, append `and not member \"CLASS\"` to each expression that \
+                uses `known`, replacing CLASS with the name of this class.";
             self.report.changed(place, shown, advice);
         }
         hosts
@@ -214,8 +215,8 @@ impl Importer<'_> {
             && resolver.composes_within_links()
         {
             let advice = "This host overrides only some sub-options of a vendor option. The \
-                importer filled in the others with fixed values, so they no longer vary by pool \
-                or subnet. Check the option's value in hosts.jsonl.";
+                importer copied the remaining sub-options into the host reservation, so their \
+                values no longer vary by pool or subnet. Check the option's value in hosts.jsonl.";
             self.report.changed(&host.place, &shown, advice);
         }
         let outer = blocks.steps(&of_lease);
@@ -233,9 +234,9 @@ impl Importer<'_> {
             |verdict: &Condition| ![Condition::ALWAYS, Condition::NEVER].contains(verdict);
         if is_open(&denied) || is_open(&allowed) && exceptions.is_some() {
             let advice = "This host's conditional rule for allowing or denying booting could not \
-                be imported. To recreate it, assign the host to a [[class]]. Then add a second \
-                class with `ignore = true`, and make its `match` expression test for both \
-                membership in the first class and the deny condition.";
+                be imported. To recreate the rule, assign the host to a [[class]]. Then add a \
+                second class with `ignore = true` that matches members of the first class \
+                whenever booting should be denied.";
             self.report.missing(&host.place, &shown, advice);
         } else if let Some(exceptions) = exceptions.filter(|_| allowed == Condition::ALWAYS) {
             host.classes.insert(self.exception(&mut exceptions.may_boot, "may-boot", &host.place));
@@ -293,8 +294,8 @@ impl Importer<'_> {
                 || pools.iter().any(|pool| of(*block, *pool) != *own)
             {
                 let advice = "The subnets or pools on this link have different `deny` rules, \
-                    which dhcpd evaluated after choosing an address. Set `classes` in each pool \
-                    to restrict which clients can use it.";
+                    which could not be imported because dhcpd evaluated them after choosing an \
+                    address. Set `classes` in each pool to restrict which clients can use it.";
                 self.report.changed(&subnet.place, &format!("subnet {}", subnet.prefix), advice);
             }
         }

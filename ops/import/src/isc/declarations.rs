@@ -150,9 +150,10 @@ impl Importer<'_> {
         if subnets.iter().flat_map(|(_, pools)| pools).position(Option::is_none) > Some(0) {
             let advice = "This range is declared outside any pool, but because of a bug, dhcpd \
                 treated it as part of an earlier `pool` block. The range is now open to all \
-                clients and no longer has that pool's settings. To restore them, find the pool \
-                that precedes the first standalone range in this subnet or shared network, and \
-                copy its settings to a [[subnet.pool]] section for this range.";
+                clients and no longer has that pool's settings. To restore the settings, find the \
+                first range in this subnet or shared network that is outside a pool. Copy the \
+                settings of the `pool` block above it to a [[subnet.pool]] section for this \
+                range.";
             self.report.changed(&statement.place, &statement.shown(), advice);
         }
     }

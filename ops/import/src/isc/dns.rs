@@ -76,8 +76,8 @@ impl Importer<'_> {
             let is_used = zones.iter().any(|zone| zone.key.as_ref() == Some(&key.name));
             if !is_used {
                 let advice =
-                    "No zone uses this key. If a program used it for OMAPI, create an API token \
-                     with `leasehold token new`.";
+                    "No zone uses this key. If a program used the key for OMAPI, create an API \
+                     token with `leasehold token new`.";
                 self.report.unneeded(&key.place, &format!("key {}", key.name), advice);
             }
             is_used

@@ -76,8 +76,8 @@ pub(super) fn read(
             // dhcpd needs this only for itself.
             "failover" => {}
             _ => {
-                let advice =
-                    "This is not a dhcpd lease. Copy the file again while dhcpd is stopped.";
+                let advice = "This is not a dhcpd lease record. Copy the file again while dhcpd is \
+                     stopped.";
                 report.missing(&statement.place, &statement.shown(), advice);
             }
         }

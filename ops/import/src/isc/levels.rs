@@ -14,8 +14,8 @@ use crate::report::{FileLine, ImportReport};
 use std::collections::{BTreeMap, BTreeSet};
 
 const TOO_MANY_CASES: &str = "This option could not be imported, because it has too many \
-    different values for different clients. Set the complete value in each [[class]] that needs \
-    it.";
+    different values for different clients. Set the option's complete value in each [[class]] \
+    that needs the option.";
 
 /// What all levels are resolved with.
 pub(super) struct Resolver<'i> {
@@ -71,11 +71,11 @@ impl<'i> Resolver<'i> {
     ) -> Vec<Guarded<'i>> {
         let chain = self.blocks.chain(outer);
         if chain.iter().any(|at| self.is_partial(*at) && !self.blocks.0[*at].steps.is_empty()) {
-            let advice = "This class or host is declared inside a subnet or pool. In dhcpd, its \
-                clients inherited that block's options even if their address came from another \
-                subnet or pool. They now receive the options of the subnet and pool that contain \
-                their address. Set any other options that they need in the class or host \
-                reservation.";
+            let advice = "This class or host is declared inside a subnet or pool. In dhcpd, \
+                matching clients inherited the options of the enclosing subnet or pool even if \
+                their address came from a different one. These clients now receive the options of \
+                the subnet and pool that contain their address. Set any other options that they \
+                need in the class or host reservation.";
             report.changed(place, shown, advice);
         }
         let around =

@@ -176,8 +176,8 @@ impl<'s> Importer<'s> {
     /// Reports that a statement has names, which dhcpd looks up each time it starts.
     fn report_names(&mut self, statement: &Statement<'_>) {
         if std::mem::take(&mut self.sources.has_asked) {
-            let advice = "The DNS name was replaced by its current address. Update the address \
-                manually if the DNS record changes.";
+            let advice = "The importer replaced this DNS name with the address that it currently \
+                resolves to. Update the address manually if the DNS record changes.";
             self.report.changed(&statement.place, &statement.shown(), advice);
         }
     }
@@ -235,9 +235,9 @@ impl<'s> Importer<'s> {
         let longest = self.all_steps().filter_map(|step| step.values.parameters.lease.max);
         let lowest = longest.fold(MAX_SECONDS, u32::min);
         for (place, _) in self.minimums.iter().filter(|(_, seconds)| *seconds > lowest) {
-            let advice = "This minimum lease time may exceed the maximum lease time for some \
-                clients. In that case, dhcpd used the minimum, but Leasehold uses the maximum. \
-                Raise `max` if those clients need longer leases.";
+            let advice = "For some clients, this minimum lease time may exceed the maximum lease \
+                time. When the two conflict, dhcpd uses the minimum, but Leasehold uses the \
+                maximum. Raise `max` if those clients need longer leases.";
             self.report.changed(place, "min-lease-time", advice);
         }
     }

@@ -277,7 +277,10 @@ impl Importer<'_> {
                     .ok_or_else(|| "The value is not a valid hexadecimal string.".to_owned());
             }
             return known.value_type.encode(&given, &mut self.sources).map_err(|reason| {
-                format!("This value cannot be carried over: {reason}. Set it in `options`.")
+                format!(
+                    "This value cannot be carried over: {reason}. Set the option manually in \
+                    `options`."
+                )
             });
         };
         let reader = ExpressionReader::new(value, &self.names, &self.network.definitions);

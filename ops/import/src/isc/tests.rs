@@ -70,7 +70,7 @@ fn a_hosting_provider_moves_in() {
             "vendor-specific-information = { unifi-address = \"192.0.2.80\" }",
             "hosting-customers.inc:3: host vm-102: 172.31.0.9",
             "on commit { … }",
-            "The DNS name was replaced by its current address.",
+            "The importer replaced this DNS name",
         ],
     );
 }

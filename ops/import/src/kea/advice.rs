@@ -13,12 +13,12 @@ const CONTROL: &str = "The admin API replaces the control channel. Create a toke
 const TUNING: &str = "Leasehold handles this automatically, so the setting is not needed.";
 const LOG: &str = "Logging is configured in the `[log]` section of member.toml.";
 const OVER_IPV6: &str = "DHCPv4 over DHCPv6 (RFC 7341) is not supported.";
-const CACHE: &str = "Leasehold does not need lease caching, because it stores renewals \
-    efficiently.";
+const CACHE: &str = "Leasehold does not need lease caching, because writing a renewal to its \
+    lease database is inexpensive.";
 const COMMENT: &str =
     "Only comments on shared networks, subnets, classes and reservations are carried over.";
-const ORDER: &str = "Hosts are matched by client identifier, hardware address, circuit-id, \
-    remote-id, subscriber-id and relay-id, in that order.";
+const ORDER: &str = "Hosts are matched by client identifier, hardware address, circuit ID, remote \
+    ID, subscriber ID and relay ID, in that order.";
 
 const UPDATES: &str = "Leasehold sends DNS updates directly, without a separate DDNS daemon.";
 
@@ -33,8 +33,8 @@ const KEYS: &[(&str, Weight, &str)] = &[
     (
         "hostname-char-replacement",
         Changed,
-        "Characters that are invalid in DNS names are replaced with `-`. To drop them instead, \
-         set `replacement = \"\"`.",
+        "Characters that are invalid in DNS names are replaced with `-`. To remove these \
+         characters instead, set `replacement = \"\"`.",
     ),
     ("dns-server-timeout", Unneeded, UPDATES),
     ("ip-address", Unneeded, UPDATES),
@@ -58,7 +58,7 @@ const KEYS: &[(&str, Weight, &str)] = &[
     ("cache-max-age", Unneeded, CACHE),
     ("cache-threshold", Unneeded, CACHE),
     ("comment", Unneeded, COMMENT),
-    ("compatibility", Missing, "Leasehold has no compatibility switches for noncompliant devices."),
+    ("compatibility", Missing, "Leasehold has no compatibility settings for noncompliant devices."),
     (
         "config-control",
         Missing,
@@ -124,8 +124,8 @@ const KEYS: &[(&str, Weight, &str)] = &[
     (
         "relay-supplied-options",
         Changed,
-        "Options supplied by relay agents (RFC 6422) are not forwarded to clients. Check that no \
-         client needs them.",
+        "Options supplied by relay agents (RFC 6422) are not forwarded to clients. Check whether \
+         any clients rely on these options.",
     ),
     ("pd-allocator", Unneeded, TUNING),
     ("reservations-lookup-first", Unneeded, TUNING),
@@ -209,8 +209,8 @@ const HOOKS: &[(&str, Weight, &str)] = &[
     (
         "libdhcp_user_chk",
         Missing,
-        "Add the clients in this hook library's user registry to hosts.jsonl, where you can \
-         assign them to classes or mark them as `blocked`.",
+        "This hook library's user registry is not imported. Add its clients to hosts.jsonl, where \
+         you can assign them to classes or mark them as `blocked`.",
     ),
     (
         "libdhcp_radius",

@@ -121,10 +121,10 @@ impl Importer<'_> {
             late.extend(is_late.then_some(&class.name[..]));
         }
         for (place, name) in self.guards.iter().filter(|(_, name)| late.contains(&name[..])) {
-            let advice = "In Kea, assigning a host to this class did not affect subnet \
-                selection, because the subnet was selected first. In Leasehold, the class can \
-                change which subnet the host uses. If you do not want that, remove the host from \
-                the class.";
+            let advice = "In Kea, assigning a host to this class did not affect subnet selection, \
+                because the subnet was selected first. In Leasehold, the class can change which \
+                subnet the host uses. To keep Kea's subnet selection, remove the host from the \
+                class.";
             self.report.changed(place, &format!("\"client-class\": {name:?}"), advice);
         }
         let positions: BTreeMap<&str, (usize, Turn)> = classes
@@ -138,7 +138,7 @@ impl Importer<'_> {
             {
                 let advice = "If two of these classes set the same option or parameter, their \
                     order in network.toml now determines which one takes precedence. Their order \
-                    in this list no longer matters.";
+                    in this Kea class list no longer matters.";
                 self.report.changed(place, &names.join(", "), advice);
             }
         }

@@ -85,8 +85,8 @@ impl Importer<'_> {
             Some(place) if dns.zones.is_empty() => self.report.missing(
                 &place,
                 "\"enable-updates\": true",
-                "Keys and zones are in kea-dhcp-ddns.conf. Pass that file to the import command \
-                 as well.",
+                "Kea stores its TSIG keys and DNS zones in kea-dhcp-ddns.conf. Pass that file to \
+                 the import command as well.",
             ),
             None if !dns.zones.is_empty() => {
                 for zone in dns.zones.drain(..) {

@@ -190,23 +190,24 @@ impl<'t> ExpressionReader<'t> {
         if self.takes("substring(") {
             let inner = self.operand()?;
             self.need(",")?;
-            let start = self
-                .word()
-                .parse()
-                .map_err(|_| "A substring with a negative offset is not supported here.")?;
+            let start = self.word().parse().map_err(|_| {
+                "A substring with a negative offset cannot be imported in this \
+                    expression."
+            })?;
             self.need(",")?;
-            let len =
-                match self.word() {
-                    "all" => None,
-                    number => Some(number.parse().map_err(
-                        |_| "A substring with a negative length is not supported here.",
-                    )?),
-                };
+            let len = match self.word() {
+                "all" => None,
+                number => Some(number.parse().map_err(|_| {
+                    "A substring with a negative length cannot be imported in this \
+                            expression."
+                })?),
+            };
             self.need(")")?;
             return match inner {
                 Data::Part(part) => Ok(Data::Part(part.slice(start, len))),
                 _ => {
-                    Err("Leasehold expressions support `substring` only on message fields."
+                    Err("Leasehold expressions support `substring` only on DHCP packet fields and \
+                        options."
                         .to_owned())
                 }
             };
@@ -218,8 +219,11 @@ impl<'t> ExpressionReader<'t> {
             self.need(")")?;
             return match inner {
                 Data::Part(part) => Ok(Data::Hexadecimal(part, separator)),
-                _ => Err("`hexstring` can be imported only if its argument is a message field."
-                    .to_owned()),
+                _ => {
+                    Err("`hexstring` can be imported only if its argument is a DHCP packet field \
+                    or option."
+                        .to_owned())
+                }
             };
         }
         if self.is_ipv6

@@ -25,10 +25,10 @@ impl Importer<'_> {
         let Some(host) = self.host(section, prefix) else { return };
         let shown = format!("the reservation {}", host.name);
         if is_divided.is_some() && !host.classes.is_empty() {
-            let advice = "In a shared network, Kea applied a reservation's classes only after \
-                choosing the address, and gave them the lowest precedence. Leasehold applies \
-                these classes earlier, so they also affect pool selection and membership in \
-                other classes.";
+            let advice = "In a shared network, Kea applied the classes listed in a reservation \
+                only after choosing the address, and gave them the lowest precedence. Leasehold \
+                applies these classes before choosing the address, so they also affect pool \
+                selection and membership in other classes.";
             self.report.changed(&host.place, &shown, advice);
         }
         if is_divided == Some(true) && host.addresses.is_empty() {

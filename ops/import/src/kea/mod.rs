@@ -135,7 +135,8 @@ impl<'s> Importer<'s> {
         root.take("Dhcp6");
         for other in ["Control-agent", "Netconf", "Logging"] {
             if let Some(node) = root.take(other) {
-                let advice = "This section does not configure the DHCP service.";
+                let advice = "This section was skipped because it does not configure the DHCP \
+                    service.";
                 self.report.unneeded(&node.place, &format!("\"{other}\""), advice);
             }
         }

@@ -21,7 +21,12 @@ impl<'n> KeaObject<'n> {
         for (key, value) in object {
             if let Some((_, first)) = entries.iter_mut().find(|(known, _)| known == key) {
                 let shown = format!("\"{key}\": {}", first.shown());
-                report.unneeded(&first.place, &shown, "This key is overridden by a later line.");
+                report.unneeded(
+                    &first.place,
+                    &shown,
+                    "This key is overridden by a later \
+                    occurrence of the same key.",
+                );
                 *first = value;
             } else {
                 entries.push((key, value));

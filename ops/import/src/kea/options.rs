@@ -180,8 +180,8 @@ impl Importer<'_> {
                 self.report.unneeded(
                     &place,
                     &shown,
-                    "This empty container option is not needed, because Leasehold builds it from \
-                     its sub-options.",
+                    "This empty container option is not needed, because Leasehold builds the \
+                     option from its sub-options.",
                 );
                 return Ok(None);
             }
@@ -194,7 +194,10 @@ impl Importer<'_> {
             None => binary(data),
         };
         let octets = octets.map_err(|reason| {
-            fault(format!("This value cannot be carried over: {reason}. Set it in `options`."))
+            fault(format!(
+                "This value cannot be carried over: {reason}. Set the option manually \
+                in `options`."
+            ))
         })?;
         Ok(Some((space, code, octets, sending)))
     }

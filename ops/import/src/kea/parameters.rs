@@ -99,9 +99,9 @@ impl Importer<'_> {
         if is_global && (is_off || mode.is_some_and(|mode| mode.starts_with("no-check"))) {
             self.network.dns.take_over = Some("all");
         } else if is_off || mode.is_some() {
-            let advice = "Conflict handling is configured per zone. By default, a client cannot \
-                take over an existing DNS name. To allow that, set `take_over` in the relevant \
-                [[dns.zone]].";
+            let advice = "DNS name conflict handling is configured per zone. By default, a client \
+                cannot take over an existing DNS name. To allow takeovers, set `take_over` in the \
+                relevant [[dns.zone]].";
             self.report.changed(&section.place, "DNS conflict resolution", advice);
         }
         self.network.dns.updates_on_renew |= section.boolean("ddns-update-on-renew") == Some(true);

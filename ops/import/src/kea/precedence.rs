@@ -77,9 +77,9 @@ fn report_sending(network: &Network, hosts: &[Host], report: &mut ImportReport) 
             && anywhere.iter().any(|it| it.0 == code && it.1 < sending && !(only_global && it.2))
     };
     let mut add = |place, code| {
-        let advice = "In Kea, `never-send` suppressed this option even if another scope set a \
-            value for it. To keep that behavior, add `send = \"never\"` everywhere the option is \
-            set for these clients.";
+        let advice = "In Kea, `never-send` suppressed this option even if a value was set \
+            elsewhere in the configuration. To keep that behavior, add `send = \"never\"` \
+            everywhere the option is set for these clients.";
         report.changed(place, &format!("option {}", network.definitions.name(code)), advice);
     };
     for class in &network.classes {

@@ -45,7 +45,7 @@ impl Importer<'_> {
         for host in self.hosts[first_host..].iter().filter(|_| ignores_hosts) {
             let advice = "Kea sometimes ignored this reservation, because another subnet in the \
                 shared network has `reservations-in-subnet` disabled. The reservation now always \
-                applies. Remove it if that is not what you want.";
+                applies. Remove the reservation if you do not need it.";
             self.report.changed(&host.place, &format!("the reservation {}", host.name), advice);
         }
         section.finish(&mut self.report);
@@ -77,9 +77,9 @@ impl Importer<'_> {
         let is_divided = outer.is_some_and(|outer| outer.is_divided);
         let own_required = required(&mut section);
         if is_divided && !own_required.is_empty() {
-            let advice = "This subnet's required classes now apply to the entire shared network. \
-                To limit their options to this subnet, move the options into a [[subnet.when]] \
-                section.";
+            let advice = "The required (additional) classes of this Kea subnet now apply to the \
+                entire shared network. To limit their options to this subnet, move the options \
+                into a [[subnet.when]] section.";
             self.report.changed(&place, &shown, advice);
         }
         let of_network = outer.into_iter().flat_map(|outer| outer.required.iter().cloned());
@@ -102,9 +102,10 @@ impl Importer<'_> {
         let has_hosts =
             own.uses_global_hosts || !(own.ignores_own_hosts || reservations.is_empty());
         if is_divided && !levels.is_empty() && (has_hosts || relays.is_empty()) {
-            let advice = "This subnet's client class now restricts only access to its pools. A \
-                client outside the class still receives its reserved address, if it has one. \
-                Otherwise, it is served from another subnet in the shared network.";
+            let advice = "This subnet's client class now controls access to the subnet's pools, \
+                not to the whole subnet. A client outside the class still receives its reserved \
+                address, if it has one. Without a reservation, the client is served from another \
+                subnet in the shared network.";
             self.report.changed(&place, &shown, advice);
         } else if has_hosts {
             self.generated.ignore(link.and(admitted(&levels).not()), &place);
@@ -154,16 +155,16 @@ impl Importer<'_> {
         };
         let own = self.parameters(&mut section, inherited, Level::Link).parameters;
         if !own.clients.is_empty() {
-            let advice = "Some of this pool's settings can only be set for a whole subnet. Set \
-                them in the subnet's `clients` section.";
+            let advice = "Some of this pool's settings can only be set for a whole subnet. Move \
+                those settings to the subnet's `clients` section.";
             self.report.missing(&place, &format!("pool {written}"), advice);
         }
         let mut levels = levels.to_vec();
         levels.extend(guards(&mut section));
         let classes = self.generated.for_pool(admitted(&levels), &place);
         if !required(&mut section).is_empty() {
-            let advice = "Required classes cannot be attached to a pool. Copy each class's \
-                expression and options into a [[subnet.pool.when]] section.";
+            let advice = "Kea's required (additional) classes cannot be imported for a pool. Copy \
+                each class's expression and options into a [[subnet.pool.when]] section.";
             self.report.missing(&place, &format!("required classes for pool {written}"), advice);
         }
         section.finish(&mut self.report);

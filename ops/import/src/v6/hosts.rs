@@ -113,11 +113,13 @@ pub(super) fn check_leases(
                 "This prefix overlaps a [[subnet6]]. Remove that subnet, or reserve another \
                  prefix."
             } else if overlapping(&reserved, *lease).next().is_some() {
-                "This address or prefix overlaps an earlier reservation. Correct one of them."
+                "This address or prefix overlaps an earlier reservation. Correct one of the two \
+                 reservations."
             } else if !seen.insert(around) {
-                "This additional address or prefix was not reserved, because a reservation \
-                 applies only to a client's first IA_NA and first IA_PD. To keep it from being \
-                 assigned to another client, add it to the pool's `exclude` list."
+                "This additional address or prefix was not reserved, because the importer keeps \
+                 only a host's first delegated prefix and its first address in each subnet. To \
+                 keep the address or prefix from being assigned to another client, add it to the \
+                 pool's `exclude` list."
             } else {
                 *subnet = around.map(|at| subnets[at].prefix).or(*subnet);
                 return reserved.insert(*lease, ()).is_none();
@@ -206,9 +208,10 @@ fn absorb(ipv4: &mut Host, mut ipv6: Host, report: &mut ImportReport) {
     match ipv6.ipv6.as_deref_mut().filter(|own| own.own_subnet().is_some()) {
         Some(own) if ipv4.subnet.is_none() => {
             own.is_of_one_link = false;
-            let advice = "This reservation is not limited to an IPv4 subnet, so its IPv6 prefix \
-                and settings now apply on all links. To restrict them, set `subnet` and \
-                `ipv6.subnet` in hosts.jsonl.";
+            let advice = "This host's IPv4 and IPv6 reservations were merged. The IPv4 \
+                reservation is not limited to a subnet, so the IPv6 prefix and settings now apply \
+                on all links too. To restrict them, set `subnet` and `ipv6.subnet` in \
+                hosts.jsonl.";
             report.changed(&ipv6.place, &format!("host {}", ipv4.name), advice);
         }
         Some(_) => {}
@@ -235,8 +238,8 @@ fn reserve(
     let Some(subnet) = subnet.filter(|it| seen.insert((host.keys.first().cloned(), link(it))))
     else {
         let advice = "This host could not be imported. If another host has the same identifier, \
-            merge the two in hosts.jsonl. Otherwise, its identifier is valid only within a \
-            subnet, so add a [[subnet6.reservation]] to that subnet.";
+            merge the two in hosts.jsonl. If not, the host uses a type of identifier that is \
+            valid only within a subnet; add a [[subnet6.reservation]] to the client's subnet.";
         return report.missing(&host.place, &shown, advice);
     };
     let len = own.leases.len();

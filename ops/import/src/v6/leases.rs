@@ -15,8 +15,8 @@ use std::collections::BTreeMap;
 pub(crate) const TEMPORARY: &str = "Temporary addresses (IA_TA) are not supported; RFC 9915 \
     removed them. Clients keep their existing temporary addresses until they expire.";
 /// The advice for a prefix of a length that is not delegated.
-pub(super) const LENGTHS: &str =
-    "Only prefixes from /16 to /64 can be delegated. Give these clients a prefix in that range.";
+pub(super) const LENGTHS: &str = "Only prefixes from /16 to /64 can be delegated. Assign each of \
+    these clients a prefix in that range.";
 
 /// The kind of an IA.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -56,7 +56,7 @@ pub(super) fn retain_running(leases: &mut Leases6, now: i64, report: &mut Import
                  use, add it to the pool's `exclude` list."
             }
             _ if overlapping(leases, prefix).next().is_some() => {
-                "This lease overlaps a newer one. Restart the client so that it obtains a new \
+                "This lease overlaps a newer lease. Restart the client so that it obtains a new \
                  lease."
             }
             _ => {

@@ -44,9 +44,9 @@ pub(crate) fn option_code(name: &str) -> Option<u16> {
 pub(crate) fn protocol_advice(option: OptionCode) -> Option<&'static str> {
     (!option.is_configurable()).then_some(match option {
         OptionCode::UNICAST => {
-            "Server Unicast is obsolete. Clients that have received this option will get no \
-             reply until they rebind at T2. Remove the option from the old server, and let the \
-             clients renew there before the cutover."
+            "The Server Unicast option is obsolete. Clients that have received this option will \
+             get no reply until they rebind at T2. Remove the option from the old server, and let \
+             the clients renew with that server before the cutover."
         }
         OptionCode::RAPID_COMMIT => "Set `rapid_commit = true` in `[clients6]`.",
         OptionCode::RECONFIGURE_ACCEPT => "Set `reconfigure = true` in `[clients6]`.",

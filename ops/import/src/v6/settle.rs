@@ -96,10 +96,10 @@ impl Network6 {
         }
         let advice = if of_prefixes.iter_mut().fold(false, |is_new, it| it.exclude(lease) | is_new)
         {
-            "The length of this delegated prefix does not match its pool, so the client will \
-             receive a new prefix when it renews. To keep the old prefix from being reused, the \
-             importer added it to the pool's `exclude` list. Apply the generated network.toml, \
-             and remove the exclusion after the lease expires."
+            "The length of this delegated prefix does not match the length that its pool \
+             delegates, so the client will receive a new prefix when it renews. To keep the old \
+             prefix from being reused, the importer added it to the pool's `exclude` list. Apply \
+             the generated network.toml, and remove the exclusion after the lease expires."
         } else {
             "This lease is not in any pool or reservation, so its client will get a different \
              address or prefix. To keep the lease, add a pool or a reservation to the old \
@@ -114,16 +114,16 @@ impl Network6 {
         self.server_duids
             .retain(|duid| server_wire::v6::duid::is_valid(duid) && seen.insert(duid.clone()));
         if self.server_duids.is_empty() {
-            let advice = "The old server's DUID was not found, so clients will get no reply \
-                until they rebind. For Kea, copy kea-dhcp6-serverid into the same directory as \
-                the lease file or configuration file, and import again. For dhcpd, import again \
-                with `--leases dhcpd6.leases`.";
+            let advice = "The old server's DUID was not found, so renewing clients will get no \
+                reply until they rebind. For Kea, copy kea-dhcp6-serverid into the same directory \
+                as the lease file or configuration file, and import again. For dhcpd, import \
+                again with `--leases dhcpd6.leases`.";
             report.missing(&self.place, "server DUID", advice);
         } else if self.server_duids.len() < lease_files_len {
-            let advice = "The importer found more lease files than server DUIDs, so an old \
-                server's DUID may be missing. Add any missing DUID to `former_server_duids`; \
-                otherwise, that server's clients will get no reply until they rebind. Kea stores \
-                its DUID in the kea-dhcp6-serverid file.";
+            let advice = "The DUID of one of the old servers may be missing, because the importer \
+                found more lease files than server DUIDs. Add any missing DUID to \
+                `former_server_duids`; otherwise, that server's clients will get no reply until \
+                they rebind. Kea stores its DUID in the kea-dhcp6-serverid file.";
             report.changed(&self.place, "server DUIDs", advice);
         }
     }
@@ -287,9 +287,9 @@ impl Subnet6 {
                 leased.map(|(it, _)| Prefix6::new(it.address, 64)).collect();
             parts.extend(parts.is_empty().then_some(Prefix6::new(range.first, 64)));
             if range.enclosing_prefix().len < 64 {
-                let advice = "An address pool must fit inside one /64. Only the /64s that \
-                    contain leases were imported from this pool. If the pool had no leases, only \
-                    its first /64 was imported.";
+                let advice = "An address pool must fit inside one /64. This pool is larger, so \
+                    only the /64s that contain leases were imported. If the pool had no leases, \
+                    only its first /64 was imported.";
                 report.changed(&pool.place, &pool.text(), advice);
             }
             let ranges = parts.iter().filter_map(|part| part.range().intersection(&range));

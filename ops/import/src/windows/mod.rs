@@ -142,9 +142,9 @@ impl Importer<'_> {
                 advice,
             );
         }
-        let advice = "Windows uses Kerberos (GSS-TSIG) for DNS updates, but Leasehold does not \
-            support it. Domain-joined computers register their own DNS names. For other clients, \
-            see docs/operate/dns.md.";
+        let advice = "Windows uses Kerberos (GSS-TSIG) for DNS updates, which Leasehold does not \
+            support. Domain-joined computers register their own DNS names. For other clients, see \
+            docs/operate/dns.md.";
         self.report.changed(&server.place, "client DNS names", advice);
     }
 

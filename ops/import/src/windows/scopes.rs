@@ -100,9 +100,9 @@ impl Importer<'_> {
         for step in server.steps.iter().filter(|step| step.condition != Condition::ALWAYS) {
             if step.parameters.beside(&subnet.parameters) != step.parameters {
                 let advice = "This option is set both in a scope and in a server-level policy or \
-                    class. The scope's value now takes precedence. To reverse that, move the \
-                    [[when]] section for the policy or class into the scope's subnet in \
-                    network.toml.";
+                    class. The scope's value now takes precedence. To give the policy or class \
+                    precedence, move the [[when]] section for that policy or class into the \
+                    scope's subnet in network.toml.";
                 self.report.changed(
                     &step.place,
                     &format!("an option in scope {}", subnet.prefix),

@@ -294,7 +294,8 @@ fn a_reservation_for_an_ignored_client_identifier_is_refused() {
              clients = {{ ignore_client_id = true }}\n"
         );
         let problem = network("n.toml", &text).err().map(|error| error.to_string());
-        let reason = "n.toml:4: subnet[0].reservation[0]: this reservation uses `client-id`, but `ignore_client_id` is set on its link; use `mac` instead";
+        let reason = "n.toml:4: subnet[0].reservation[0]: this reservation uses `client-id`, but \
+            `ignore_client_id` is set for a subnet on this link; use `mac` instead";
         assert_eq!(problem.as_deref(), expected.then_some(reason));
     };
     check("a", true);

@@ -202,7 +202,8 @@ fn requestors_and_secrets_are_checked_and_no_secret_is_repeated() {
             "6 requestor[0].queries[0]: `name` is not a valid query type; use one of ip, mac, \
              client_id, remote_id, relay_id, all, active",
             "7 requestor[0].secret_ids[0]: there is no [[leasequery.secret]] with id = 5",
-            "8 requestor[0].certificate_name: must not be empty; remove this key to accept any certificate name",
+            "8 requestor[0].certificate_name: must not be empty; remove this key to accept any \
+             name in the requestor's certificate",
         ],
     );
     let twice = "[[leasequery.requestor]]\nprefix = \"10.0.0.0/8\"\n";
@@ -247,9 +248,9 @@ fn numbers_that_are_taken_are_refused_unless_forced() {
     );
     refused(
         "lease_query = 10",
-        &["3 numbers.lease_query: message type 10 is also DHCPLEASEQUERY in RFC 4388; choose \
-             another number, or set dialect = \"draft\" in [[leasequery.requestor]] for each \
-             requestor that uses the pre-RFC leasequery protocol"],
+        &["3 numbers.lease_query: message type 10 is already assigned to DHCPLEASEQUERY in RFC \
+            4388; choose another number, or set dialect = \"draft\" in [[leasequery.requestor]] \
+            for each requestor that uses the pre-RFC leasequery protocol"],
         false,
     );
     refused(

@@ -51,8 +51,9 @@ impl ClientKeys6 {
             own.hold_seconds = item.parse(|text| bounded(value::duration(text)?)).unwrap_or(0);
             if own.hold_seconds > 0 && !own.identify_by.is_line() {
                 item.fail(
-                    "this setting requires clients to be identified by subscriber line; set \
-                     `identify_by` to \"remote-id\", \"subscriber-id\" or \"interface-id\"",
+                    "this setting requires clients to be identified by their subscriber line \
+                     rather than their DUID; set `identify_by` to \"remote-id\", \
+                     \"subscriber-id\" or \"interface-id\"",
                 );
             }
         }

@@ -87,7 +87,8 @@ impl<'a> PrefixPools<'a> {
             let (pool, _) = &self.sorted[position? as usize];
             if pool.vpn != *vpn {
                 item.fail(format!(
-                    "{name} is in a different VPN from this subnet; use the same VPN for both"
+                    "{name} is in a different VPN from this subnet; put the prefix pool and the \
+                     subnet in the same VPN"
                 ));
             } else if !seen.insert(position) {
                 item.fail(format!("{name} is listed twice; remove the duplicate"));

@@ -45,9 +45,10 @@ pub(crate) fn address(text: &str) -> Result<Ipv6Addr, String> {
     match address.segments()[4..] {
         [0, 0, 0, 0]
         | [0x200, 0x5eff, 0xfe00..=0xfeff, _]
-        | [0xfdff, 0xffff, 0xffff, 0xff80..=0xffff] => {
-            Err(format!("{address} has a reserved interface identifier (RFC 5453); choose another"))
-        }
+        | [0xfdff, 0xffff, 0xffff, 0xff80..=0xffff] => Err(format!(
+            "{address} has a reserved interface identifier (RFC 5453); choose another \
+                address"
+        )),
         _ => Ok(address),
     }
 }

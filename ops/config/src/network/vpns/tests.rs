@@ -58,8 +58,8 @@ fn what_can_not_be_told_apart_is_refused() {
              prefix = \"10.0.0.0/24\"\n[[dns.zone]]\nname = \"z\"\nservers = [\"::1\"]\n\
              vpn = \"{other}\"\n"
         ),
-        &["n.toml:10: dns.zone[0].vpn: the names of VPNs customer-722382 and customer-539599 \
-             (in network[0].vpn) cause an internal hash collision (6ebb41c2); rename one of them"],
+        &["n.toml:10: dns.zone[0].vpn: the names of VPNs customer-722382 and customer-539599 (in \
+            network[0].vpn) hash to the same internal ID (6ebb41c2); rename one of them"],
     );
     let red = "[[subnet]]\nvpn = \"red\"\nprefix =";
     check(

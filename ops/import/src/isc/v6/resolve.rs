@@ -98,8 +98,8 @@ impl Importer6<'_, '_> {
     fn add_cases(&mut self, steps: &[Step], among: &Condition) {
         for step in steps.iter().rev().filter(|step| !is_for_all(step)) {
             let name = self.common.generated.free_name(&format!("if-{}", step.place.line));
-            let advice = "This condition was imported as a class. Its settings take precedence over those \
-                 of all subnets and pools.";
+            let advice = "This condition was imported as a class. The class's settings take \
+                precedence over those of all subnets and pools.";
             self.common.report.changed(&step.place, &format!("class {name}"), advice);
             let class = Class::new(name, &step.place, among.clone().and(step.condition.clone()));
             self.network.classes.push(Class { ipv6: Some(settings(step).into()), ..class });
@@ -134,9 +134,9 @@ impl Importer6<'_, '_> {
         let valid = times.default.map(|seconds| seconds.clamp(1, SECONDS_MAX));
         let shown = format!("host {}", host.name);
         if times.renew.or(times.rebind).is_some() || valid.is_none() && own.preferred.is_some() {
-            let advice = "Only the valid lifetime can be set per host; the preferred lifetime, \
-                T1 and T2 are derived from it. Set the valid lifetime with `leasehold host set \
-                NAME --lease6 TIME`.";
+            let advice = "Only the valid lifetime can be set per host; the preferred lifetime, T1 \
+                and T2 are derived from the valid lifetime. Set the valid lifetime with \
+                `leasehold host set NAME --lease6 TIME`.";
             report.missing(&host.place, &shown, advice);
         }
         if let Some(valid) = valid

@@ -116,7 +116,7 @@ impl Importer6<'_, '_> {
         if parameter("replace-client-id") == Some("true") {
             let advice = "To identify clients by something other than their DUID, set \
                 `identify_by` in `[clients6]`. Existing clients will receive new leases, because \
-                Kea's lease file does not contain their real DUIDs.";
+                `replace-client-id` replaced their real DUIDs in Kea's lease file.";
             self.common.report.missing(&hook.place, "\"replace-client-id\": true", advice);
         }
     }
@@ -190,8 +190,8 @@ impl Importer6<'_, '_> {
         let (name, place) = (section.text("name").unwrap_or_default(), section.place.clone());
         if section.peek("test").is_some_and(|test| test.contains("relay6[0]")) {
             let advice = "This class tests an option that relay agents add. If several relay \
-                agents add the option, Leasehold uses the value from the one closest to the \
-                client.";
+                agents add the option, Leasehold uses the value from the relay agent closest to \
+                the client.";
             self.common.report.changed(&place, name, advice);
         }
         let mut condition = self.common.class_condition(&mut section, name, true);

@@ -111,7 +111,10 @@ impl Importer6<'_, '_> {
             _ => return Err(NESTED.to_owned()),
         };
         let octets = octets.map_err(|reason| {
-            format!("This value cannot be carried over: {reason}. Set it in `options6`.")
+            format!(
+                "This value cannot be carried over: {reason}. Set the option manually in \
+                `options6`."
+            )
         })?;
         match (standard, &octets[..]) {
             (Some(OptionCode::PREFERENCE), [value]) if is_link => {

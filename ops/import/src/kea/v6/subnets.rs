@@ -77,8 +77,8 @@ impl Importer6<'_, '_> {
             self.common.required.places.entry(name).or_default().push(here);
         }
         if !link.guards.is_empty() {
-            let advice = "This subnet's client class now restricts only access to its pools. \
-                Reservations and options apply regardless of class.";
+            let advice = "This subnet's client class now controls access to the subnet's pools, \
+                not to the whole subnet. Reservations and options apply regardless of class.";
             self.common.report.changed(&subnet.place, &format!("subnet {prefix}"), advice);
         }
         for key in ["pools", "pd-pools"] {
@@ -127,8 +127,8 @@ impl Importer6<'_, '_> {
             }
         }
         for name in required(&mut section) {
-            let advice = "Required classes cannot be attached to a pool. Set each class's \
-                options directly in the pool.";
+            let advice = "Kea's required (additional) classes cannot be imported for a pool. Set \
+                each class's options directly in the pool.";
             self.common.report.missing(&pool.place, &format!("class {name}"), advice);
         }
         let admitted = admitted(&[levels, &guards(&mut section)].concat());
