@@ -40,7 +40,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "No DHCP server is serving clients, or Prometheus cannot reach the active servers"
-          action: "Start the servers, and run `leasehold status` on each. If they are already serving clients, check the Prometheus targets."
+          action: "Start any stopped servers, and run `leasehold status` on each server. If the servers are serving clients, check that Prometheus can scrape them."
           description: "Clients cannot get or renew leases."
           page: docs/operate/monitoring.md#leaseholdnoserverserving
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnoserverserving
@@ -65,7 +65,7 @@ groups:
         annotations:
           summary: "Member {{ $labels.peer }} is unreachable from the cluster, and Prometheus is not monitoring it"
           action: "Identify the member with `leasehold cluster status`. Start it, or remove it with `leasehold cluster remove`."
-          description: "A missing member still counts toward the quorum size, so the cluster tolerates fewer failures."
+          description: "An unreachable member is still counted when the required majority is calculated, so the cluster tolerates fewer failures."
           page: docs/operate/monitoring.md#leaseholdmembermissing
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdmembermissing
       - alert: LeaseholdMemberReplaced
@@ -97,7 +97,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Some clients would lose service if one member stopped"
-          action: "Run `leasehold status` to find out which member is the single point of failure, then run `leasehold cluster can-stop NAME` with that member's name to see why."
+          action: "Run `leasehold status` to find out which member is the single point of failure. Then run `leasehold cluster can-stop NAME` to see why clients depend on that member."
           description: "All members are running, but some clients depend on a single server. For example, their relay agent may forward requests only to that server."
           page: docs/operate/monitoring.md#leaseholdnotredundant
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnotredundant
@@ -139,7 +139,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} started without reaching its failover partner, and the partner may be serving clients independently"
-          action: "Run `leasehold status` on both servers. If the partner reports `sole` mode (it is operating as the only server), stop the server that raised this alert."
+          action: "Run `leasehold status` on both servers. If the failover partner reports that it is operating as the only server (`sole` mode), stop the server that raised this alert."
           description: "If both servers are running, two clients may get the same address."
           page: docs/operate/monitoring.md#leaseholdpartnermayserve
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdpartnermayserve
@@ -158,7 +158,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has granted {{ $value }} leases that have not been replicated"
-          action: "Reconnect the server to the other members, and do not delete its data directory."
+          action: "Reconnect the server to the other members, and do not delete its data directory, which holds the only copy of the unreplicated leases."
           description: "If this server's disk fails, the records of its unreplicated leases will be lost."
           page: docs/operate/monitoring.md#leaseholdjournalgrows
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdjournalgrows
@@ -186,7 +186,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has quarantined damaged files"
-          action: "Check the member's log and disk. Then empty the `damaged` subdirectory of its data directory."
+          action: "Check the member's log and disk. Then delete the quarantined files from the `damaged` subdirectory of the member's data directory."
           description: "The member has quarantined corrupt files. Its disk or memory may be failing."
           page: docs/operate/monitoring.md#leaseholdfilesdamaged
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdfilesdamaged
@@ -210,7 +210,7 @@ groups:
         annotations:
           summary: "Disk writes on {{ $labels.instance }} are taking {{ $value | humanizeDuration }}"
           action: "Check whether other processes are causing heavy disk I/O. Each lease must be written to disk before the client gets a reply."
-          description: "Slow writes delay every lease. The member stops serving clients whenever a write has been pending for more than 1 second."
+          description: "Slow disk writes delay every lease assignment and renewal. The member stops serving clients whenever a write has been pending for more than 1 second."
           page: docs/operate/monitoring.md#leaseholddiskslow
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddiskslow
       - alert: LeaseholdDiskNearlyFull
@@ -265,7 +265,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The network link from member {{ $labels.peer }} to {{ $labels.instance }} is too slow"
-          action: "Run `leasehold cluster status` on the receiving member to see the transfer rate. A cluster needs at least 1 Mbit/s."
+          action: "Run `leasehold cluster status` on the member that raised this alert to see the transfer rate. Links between members need at least 1 Mbit/s."
           description: "Replication is delayed whenever a snapshot or a large configuration change is sent over the slow link."
           page: docs/operate/monitoring.md#leaseholdlinkslow
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdlinkslow
@@ -320,7 +320,7 @@ groups:
         annotations:
           summary: "Some clients are not being served ({{ $labels.kind }})"
           action: "Run `leasehold status` to see the cause and how to fix it."
-          description: "Some clients cannot get a lease, even though the configuration permits them to have one."
+          description: "Some clients cannot get a lease, even though the configuration allows them to be served."
           page: docs/operate/monitoring.md#leaseholdclientsunserved
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdclientsunserved
       - alert: LeaseholdDefaultLimitRefuses
@@ -330,7 +330,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The default limit for {{ $labels.key }} is preventing clients from getting a lease"
-          action: "Find the subscriber line in the `default_limit_reached` log event. If its clients are legitimate, raise the limit."
+          action: "Find the subscriber line in the `default_limit_reached` log event. If the clients on that line are legitimate, raise the limit."
           description: "A subscriber line or MAC address has reached a default lease limit, and cannot get any more leases."
           page: docs/operate/monitoring.md#leaseholddefaultlimitrefuses
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddefaultlimitrefuses
@@ -385,7 +385,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is rejecting admin API requests"
-          action: "Find the caller in the `admin_refused` log event. If the caller is legitimate, issue it a token. Otherwise, block it in the firewall."
+          action: "Find the API client's address in the `admin_refused` log event. If the client is legitimate, issue it a token. Otherwise, block it in the firewall."
           description: "An API client is sending requests without a valid token. It may be misconfigured, or it may be trying to guess a token."
           page: docs/operate/monitoring.md#leaseholdadmincallsrefused
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdadmincallsrefused
@@ -438,7 +438,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} does not serve one of the configured address families"
+          summary: "{{ $labels.instance }} is not serving one of the protocols (DHCPv4 or DHCPv6) that the cluster is configured for"
           action: "Run `leasehold status` to see whether the `[dhcp]` or `[dhcp6]` section is missing, and add that section to the server's member.toml."
           description: "Either DHCPv4 or DHCPv6 is not enabled on this server, so it cannot provide failover for that protocol."
           page: docs/operate/monitoring.md#leaseholdfamilymissing
@@ -474,7 +474,7 @@ groups:
         annotations:
           summary: "{{ with $labels.pool }}Prefix pool {{ . }}{{ else }}Subnet {{ $labels.subnet }}{{ end }}{{ with $labels.vpn }} in VPN {{ . }}{{ end }} is forecast to be exhausted within a week"
           action: "Add a pool to the subnet, or shorten the lease times."
-          description: "The forecast extrapolates the usage trend of the last seven days."
+          description: "If usage keeps growing as it has over the last seven days, new clients will be unable to get a lease."
           page: docs/operate/monitoring.md#leaseholdpoolfillsup
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdpoolfillsup
 

@@ -26,7 +26,7 @@ pub enum StorageError {
     /// The database has the layout of a version that this program does not read.
     #[error(
         "the {database} database in {} uses layout version {}, but this release supports only \
-         versions up to {expected}: run the release that wrote it",
+         versions up to {expected}: run the release that wrote the data",
         path.display(),
         found.iter().fold(0_u64, |number, octet| number << 8 | u64::from(*octet))
     )]
@@ -85,7 +85,7 @@ pub enum StorageError {
     /// Data on disk, or from another member, has a version that this program does not read.
     #[error(
         "{what} uses format version {found}, but this release reads only versions {oldest} to \
-         {newest}: run the release that wrote it, or a later one"
+         {newest}: run the release that wrote the data, or a later one"
     )]
     ForeignEncoding {
         /// Name of the data.
@@ -99,8 +99,8 @@ pub enum StorageError {
     },
     /// Data has a field or a variant that this program does not know in the version of the data.
     #[error(
-        "{what} contains data that this release does not support (field or variant {number} in \
-         {of}): run the release that wrote it, or a later one"
+        "{what} contains data that this release does not support (unknown field or type code \
+         {number} in {of}): run the release that wrote the data, or a later one"
     )]
     Unknown {
         /// Name of the data.

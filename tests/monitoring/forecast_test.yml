@@ -39,6 +39,6 @@ tests:
             exp_annotations:
               summary: Subnet 10.0.0.0/22 is forecast to be exhausted within a week
               action: Add a pool to the subnet, or shorten the lease times.
-              description: "The forecast extrapolates the usage trend of the last seven days."
+              description: "If usage keeps growing as it has over the last seven days, new clients will be unable to get a lease."
               page: docs/operate/monitoring.md#leaseholdpoolfillsup
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdpoolfillsup

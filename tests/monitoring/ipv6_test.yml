@@ -68,7 +68,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: a, kind: missing_family }
             exp_annotations:
-              summary: a does not serve one of the configured address families
+              summary: a is not serving one of the protocols (DHCPv4 or DHCPv6) that the cluster is configured for
               action: "Run `leasehold status` to see whether the `[dhcp]` or `[dhcp6]` section is missing, and add that section to the server's member.toml."
               description: "Either DHCPv4 or DHCPv6 is not enabled on this server, so it cannot provide failover for that protocol."
               page: docs/operate/monitoring.md#leaseholdfamilymissing
@@ -126,7 +126,7 @@ tests:
           - exp_labels: { severity: warning, key: prefixes_per_line }
             exp_annotations:
               summary: The default limit for prefixes_per_line is preventing clients from getting a lease
-              action: "Find the subscriber line in the `default_limit_reached` log event. If its clients are legitimate, raise the limit."
+              action: "Find the subscriber line in the `default_limit_reached` log event. If the clients on that line are legitimate, raise the limit."
               description: "A subscriber line or MAC address has reached a default lease limit, and cannot get any more leases."
               page: docs/operate/monitoring.md#leaseholddefaultlimitrefuses
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddefaultlimitrefuses

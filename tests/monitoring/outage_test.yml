@@ -29,7 +29,7 @@ tests:
           - exp_labels: { severity: critical, cluster: down }
             exp_annotations: &annotations
               summary: No DHCP server is serving clients, or Prometheus cannot reach the active servers
-              action: Start the servers, and run `leasehold status` on each. If they are already serving clients, check the Prometheus targets.
+              action: Start any stopped servers, and run `leasehold status` on each server. If the servers are serving clients, check that Prometheus can scrape them.
               description: "Clients cannot get or renew leases."
               page: docs/operate/monitoring.md#leaseholdnoserverserving
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnoserverserving
@@ -85,7 +85,7 @@ tests:
           - exp_labels: { severity: critical, instance: a }
             exp_annotations:
               summary: a started without reaching its failover partner, and the partner may be serving clients independently
-              action: Run `leasehold status` on both servers. If the partner reports `sole` mode (it is operating as the only server), stop the server that raised this alert.
+              action: Run `leasehold status` on both servers. If the failover partner reports that it is operating as the only server (`sole` mode), stop the server that raised this alert.
               description: "If both servers are running, two clients may get the same address."
               page: docs/operate/monitoring.md#leaseholdpartnermayserve
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdpartnermayserve

@@ -43,7 +43,7 @@ tests:
           - exp_labels: { severity: warning, instance: a, peer: "2" }
             exp_annotations:
               summary: The network link from member 2 to a is too slow
-              action: "Run `leasehold cluster status` on the receiving member to see the transfer rate. A cluster needs at least 1 Mbit/s."
+              action: "Run `leasehold cluster status` on the member that raised this alert to see the transfer rate. Links between members need at least 1 Mbit/s."
               description: "Replication is delayed whenever a snapshot or a large configuration change is sent over the slow link."
               page: docs/operate/monitoring.md#leaseholdlinkslow
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdlinkslow
@@ -118,7 +118,7 @@ tests:
             exp_annotations:
               summary: Some clients are not being served (unseen_leases)
               action: "Run `leasehold status` to see the cause and how to fix it."
-              description: "Some clients cannot get a lease, even though the configuration permits them to have one."
+              description: "Some clients cannot get a lease, even though the configuration allows them to be served."
               page: docs/operate/monitoring.md#leaseholdclientsunserved
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdclientsunserved
 
@@ -136,7 +136,7 @@ tests:
           - exp_labels: { severity: warning, cluster: c, key: addresses_per_circuit_id }
             exp_annotations:
               summary: The default limit for addresses_per_circuit_id is preventing clients from getting a lease
-              action: "Find the subscriber line in the `default_limit_reached` log event. If its clients are legitimate, raise the limit."
+              action: "Find the subscriber line in the `default_limit_reached` log event. If the clients on that line are legitimate, raise the limit."
               description: "A subscriber line or MAC address has reached a default lease limit, and cannot get any more leases."
               page: docs/operate/monitoring.md#leaseholddefaultlimitrefuses
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddefaultlimitrefuses

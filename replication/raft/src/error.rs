@@ -20,11 +20,11 @@ pub struct Malformed {
 #[non_exhaustive]
 pub enum ProposeError {
     /// Too many proposals wait already, so this one was not sent.
-    #[error("too many changes are pending")]
+    #[error("too many changes are waiting to be committed")]
     Overloaded,
     /// There was no outcome in time, or the member has left the phase in which the commands were
     /// decided.
-    #[error("timed out waiting for a leader that has a quorum")]
+    #[error("timed out waiting for a leader that can reach a quorum")]
     NoQuorum,
     /// This member is stopping.
     #[error("this member is stopping")]
@@ -53,10 +53,10 @@ pub(crate) enum ProposalFault {
     #[error("the member ID in the Raft proposal does not match the sender")]
     ForeignSender,
     /// It has a command that only servers may send, and the sender is a witness.
-    #[error("a witness is not allowed to send this command")]
+    #[error("a witness is not allowed to propose this type of change")]
     FromWitness,
     /// It has a command that only the leader proposes. The sender may have led a moment ago.
-    #[error("only the leader is allowed to propose this command")]
+    #[error("only the leader is allowed to propose this type of change")]
     LeadersOwn,
 }
 
@@ -167,7 +167,8 @@ pub enum ReplicationError {
     },
     /// The member is too far behind to lead or to vote.
     #[error(
-        "member {member} is {entries_behind} log entries behind; try again when it has caught up"
+        "member {member} is {entries_behind} log entries behind the leader; try again when it has \
+         caught up"
     )]
     NotCaughtUp {
         /// The id.
@@ -191,7 +192,10 @@ pub enum ReplicationError {
         member: MemberId,
     },
     /// The member is drained, so it must not lead.
-    #[error("member {member} is drained and cannot be the leader; undrain it first")]
+    #[error(
+        "member {member} is drained and cannot be the leader; undrain it first with `leasehold \
+         cluster undrain`"
+    )]
     Drained {
         /// The id.
         member: MemberId,
@@ -219,8 +223,8 @@ pub enum ReplicationError {
     },
     /// The partner-down case is not the one that the operator confirmed.
     #[error(
-        "the cluster state has changed since it was displayed; review the current state, and \
-         confirm again"
+        "the cluster state has changed since the confirmation prompt was displayed; run the \
+         command again to review the current state"
     )]
     CaseChanged,
     /// A member that wants to hand over records was not replaced by this cluster.
@@ -373,7 +377,7 @@ pub enum TransportError {
     #[error("the connection was refused: {0}")]
     Refused(#[from] HandshakeRefusal),
     /// This member refused the peer.
-    #[error("the peer has an unexpected identity: {0}")]
+    #[error("this member rejected the peer: {0}")]
     Unwelcome(HandshakeRefusal),
     /// The peer answered with an error.
     #[error("the peer returned an error: {reason}")]
@@ -432,8 +436,8 @@ pub enum HandshakeRefusal {
     WrongCluster,
     /// The member belongs to another lineage of the same cluster: there was a partner-down.
     #[error(
-        "the member was separated from this cluster when `cluster partner-down` or `cluster \
-         restore` was run"
+        "the member has belonged to a separate copy of this cluster since `cluster partner-down` \
+         or `cluster restore` was run"
     )]
     WrongLineage,
     /// A member with another id answers at this address.
@@ -462,8 +466,8 @@ pub enum HandshakeRefusal {
     Replaced,
     /// The member's disk lacks something that it once had: an old copy was put back.
     #[error(
-        "the member's disk was rolled back: data that the member had already acknowledged is \
-         missing"
+        "the member's disk was rolled back to an earlier state: data that the member had already \
+         acknowledged is missing"
     )]
     OlderDisk,
 }

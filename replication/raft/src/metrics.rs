@@ -50,16 +50,17 @@ pub const METRICS: &[(&str, &str)] = &[
     ),
     (
         "leasehold_peer_heartbeat_delay_seconds",
-        "Amount by which the time between the leader's heartbeats exceeded the expected interval",
+        "Delay of the leader's heartbeats beyond the expected heartbeat interval",
     ),
     (
         "leasehold_commit_seconds",
         "Time from proposing a change until it is committed and stored on this member's disk",
     ),
-    ("leasehold_log_entry_commands", "Number of commands per Raft log entry"),
+    ("leasehold_log_entry_commands", "Number of database changes batched into each Raft log entry"),
     (
         "leasehold_apply_longest_seconds",
-        "Longest time taken to apply a batch of log entries since startup",
+        "Longest time that this member has taken to apply one batch of Raft log entries, measured \
+         since startup",
     ),
     ("leasehold_proposals_failed_total", "Failed Raft proposals, by reason"),
     (
@@ -68,13 +69,13 @@ pub const METRICS: &[(&str, &str)] = &[
     ),
     (
         "leasehold_isolated_service_remaining_seconds",
-        "Time left until this member must stop granting leases without a quorum. The value is \
-         infinite in a cluster that consists of only two servers",
+        "Remaining time for which this member may keep granting leases while it cannot reach a \
+         quorum. The value is infinite in a cluster that consists of only two servers",
     ),
     (
         "leasehold_partner_may_serve",
-        "1 while this server has evidence that its failover partner is serving clients \
-         independently",
+        "1 while this server cannot reach its failover partner and suspects that the partner is \
+         serving clients independently",
     ),
     (
         "leasehold_second_cluster",

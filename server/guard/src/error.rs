@@ -19,7 +19,7 @@ pub enum GuardError {
     /// Not all sources have room. All other changes were made.
     #[error(
         "the source guard has reached its limit of {max} subscribers, so {refused} additional \
-         subscribers are blocked: raise the limit, or look for a subscriber with an unusually \
+         subscriber(s) are blocked: raise the limit, or look for a subscriber with an unusually \
          large number of addresses"
     )]
     Full {

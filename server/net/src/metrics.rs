@@ -35,7 +35,7 @@ pub fn describe() {
     );
     describe_counter!(
         "leasehold_leasequery_connections_closed_total",
-        "Leasequery connections closed after they were accepted, by reason"
+        "Established leasequery connections that were closed, by reason"
     );
     describe_counter!(
         "leasehold_dhcp_relay_information_omitted_total",
@@ -43,11 +43,11 @@ pub fn describe() {
     );
     describe_gauge!(
         "leasehold_dhcp_acks_pending",
-        "Replies waiting for their lease to be committed"
+        "DHCP replies that are being held until the lease is committed to the Raft log"
     );
     describe_counter!(
         "leasehold_dhcp_probes_total",
-        "Addresses probed before they were offered, by result"
+        "Ping checks performed before offering an address, by result"
     );
     describe_gauge!(
         "leasehold_dhcp_interface_serving",

@@ -14,21 +14,22 @@ use super::v6::ReplyFault;
 pub enum Unaskable {
     /// RFC 6926 has no query by IP address.
     #[error(
-        "RFC 6926 does not support queries by address; query over UDP, or use `--dialect draft`"
+        "bulk leasequery as defined in RFC 6926 does not support queries by address; query over \
+         UDP, or use `--dialect draft`"
     )]
     AddressInBulk,
     /// Neither document about UDP has them.
-    #[error("queries by relay-id and queries for all leases require TCP")]
+    #[error("queries by relay ID and queries for all leases require TCP")]
     OverUdp,
     /// RFC 6148 has this query, and the draft of 2001 does not.
     #[error(
-        "with `--dialect draft`, a query by remote-id cannot be sent over UDP; query over TCP, or \
+        "with `--dialect draft`, a query by remote ID cannot be sent over UDP; query over TCP, or \
          use `--dialect rfc`"
     )]
     RemoteIdInDraft,
     /// RFC 6148 section 4.1 permits no other sub-option beside the remote-id.
     #[error(
-        "the reply to a UDP query by remote-id is always sent to port 67; send the query from port \
+        "the reply to a UDP query by remote ID is always sent to port 67; send the query from port \
          67, or query over TCP"
     )]
     SourcePortWithRemoteId,
@@ -52,7 +53,7 @@ pub enum Unaskable {
     EndOfActive,
     /// Only the draft of 2001 has queries with both a client identifier and a hardware address.
     #[error(
-        "specify exactly one address or identifier to query; a hardware address can be combined \
+        "specify exactly one address or identifier to look up; a hardware address can be combined \
          with a client identifier only in a UDP query with `--dialect draft`"
     )]
     TwoKeys,
@@ -140,8 +141,8 @@ pub enum RequestorError {
     /// No answer was about the VPN of the query. The server may not support VPNs, or not have this
     /// one.
     #[error(
-        "the reply from {server} does not identify the requested VPN; check that --vpn is correct \
-         and that this VPN is configured on the server"
+        "the reply from {server} does not include the requested VPN's identifier; check that --vpn \
+         is correct and that this VPN is configured on the server"
     )]
     OtherVpn {
         /// The server.

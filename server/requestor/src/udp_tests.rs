@@ -88,7 +88,7 @@ async fn an_answer_counts_if_it_is_about_the_vpn_that_was_named() {
     let collected = run(&plan, servers).await;
     let [none, Some(error)] = &errors(&collected)[..] else { panic!("{:?}", errors(&collected)) };
     assert_eq!(*none, None);
-    assert!(error.contains("does not identify the requested VPN"), "{error}");
+    assert!(error.contains("does not include the requested VPN"), "{error}");
     let known: Vec<Ipv4Addr> = collected.known.iter().map(|known| known.best.address).collect();
     assert_eq!(known, [[10, 0, 0, 1], [10, 0, 0, 2]].map(Ipv4Addr::from));
 }
@@ -330,7 +330,7 @@ async fn a_query_by_remote_id_needs_a_port_that_servers_answer_to() {
     let mut plan = plan(QueryMode::Udp, Dialect::Rfc, &[server.address], [key]);
     let error = collect(&plan, |_| ()).await.expect_err("any port").to_string();
     assert!(
-        error.starts_with("the reply to a UDP query by remote-id is always sent to port 67"),
+        error.starts_with("the reply to a UDP query by remote ID is always sent to port 67"),
         "{error}"
     );
     let free = UdpSocket::bind("127.0.0.1:0").await.expect("a free port");

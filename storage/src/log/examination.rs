@@ -108,7 +108,7 @@ fn lost_writes(
         0 if wals.is_empty() => Some("the write-ahead log is missing".to_owned()),
         0 => None,
         lost => Some(format!(
-            "the database is missing at least {lost} writes that had been synced to disk"
+            "the database is missing at least {lost} write(s) that had been synced to disk"
         )),
     })
 }

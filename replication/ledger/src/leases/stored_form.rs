@@ -18,7 +18,7 @@ fn check_family<E: ser::Error>(client: &ClientKey, is_ipv6: bool) -> Result<(), 
     match client.is_ipv6() == is_ipv6 {
         true => Ok(()),
         false => Err(E::custom(
-            "the client's identifier and the lease belong to different address families",
+            "the client identifier is for DHCPv4 but the lease is for DHCPv6, or vice versa",
         )),
     }
 }

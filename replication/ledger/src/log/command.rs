@@ -515,7 +515,8 @@ impl std::fmt::Display for Refusal {
                 "the member that submitted the change is not a server in this cluster"
             }
             Refusal::StaleSession => {
-                "the server lost the quorum or restarted after it submitted the change"
+                "the server restarted or lost contact with a majority of the members after \
+                 submitting the change"
             }
             Refusal::NoPool => "the address is neither in a pool nor reserved",
             Refusal::HeldByAnother => "another client holds the address",
@@ -529,26 +530,28 @@ impl std::fmt::Display for Refusal {
             }
             Refusal::Declined => "the address is quarantined because a client declined it",
             Refusal::NoSuchBinding => "the client does not hold this address",
-            Refusal::PromisedSince => "the client has acquired the address again in the meantime",
+            Refusal::PromisedSince => "the client has since obtained a new lease on the address",
             Refusal::MemberIdUsed => "the member ID is in use, or belonged to a former member",
             Refusal::NoSuchMember => "there is no such member",
             Refusal::LastServer => {
-                "the member is the last active server, so no other server could answer its clients"
+                "the member is the last active server, so no other server could take over its \
+                 clients"
             }
             Refusal::RevisionChanged => {
                 "the configuration was changed by another request in the meantime"
             }
             Refusal::BadBuckets => "every load-balancing hash bucket must be assigned to a server",
             Refusal::NotSettled => {
-                "some servers have not yet confirmed that they stopped allocating the address"
+                "some servers have not yet confirmed that they will no longer assign the address \
+                 to clients"
             }
             Refusal::MergeGap => {
-                "leases granted without a quorum must be replicated in order, and an earlier \
-                 record is still missing"
+                "leases granted without a quorum must be replicated in order, and an earlier lease \
+                 has not been replicated yet"
             }
             Refusal::EpochChanged => {
-                "after the change was submitted, a member was declared down or the cluster was \
-                 restored from a backup"
+                "a member was declared down, or the cluster was restored from a backup, while the \
+                 change was pending"
             }
             Refusal::NotWhileIsolated => "this change requires a quorum",
             Refusal::NoAuthority => {
@@ -575,7 +578,7 @@ impl std::fmt::Display for Refusal {
             }
             Refusal::TokenExists => "a token with this name already exists",
             Refusal::TooManyTokens => {
-                "the maximum number of tokens would be exceeded; remove unused tokens first"
+                "the maximum number of API tokens would be exceeded; remove unused tokens first"
             }
             Refusal::TokenRemovedSince => {
                 "an API token was removed while this request was in progress; try again"

@@ -195,9 +195,7 @@ impl TryFrom<Vec<Step>> for Condition {
         let mut nexts = (0..).zip(&steps).flat_map(|(at, step)| [(at, step.yes), (at, step.no)]);
         match nexts.all(|(at, next): (usize, u16)| usize::from(next) > at) {
             true => Ok(Condition { steps }),
-            false => {
-                Err("the stored form of a class's `match` expression is corrupt (backward jump)")
-            }
+            false => Err("a class's stored `match` expression is corrupt"),
         }
     }
 }

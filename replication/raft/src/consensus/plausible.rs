@@ -45,7 +45,7 @@ pub(crate) fn check_entries<RT: AsyncRuntime>(
 pub(crate) fn check_confirmed(confirmed: Option<&LogId>, sent_index: u64) -> Result<(), Malformed> {
     match confirmed.is_some_and(|confirmed| confirmed.index > sent_index) {
         true => {
-            Err(Malformed { what: "acknowledgment: the acknowledged log entry was never sent" })
+            Err(Malformed { what: "Raft response: it acknowledges an entry that was never sent" })
         }
         false => Ok(()),
     }

@@ -141,7 +141,7 @@ impl LeaderRequest {
             LeaderRequest::Drain(_) => "draining the member",
             LeaderRequest::Undrain(_) => "undraining the member",
             LeaderRequest::Move(..) => "changing the member's address",
-            LeaderRequest::AddFormer(..) => "recording the former member",
+            LeaderRequest::AddFormer(..) => "recording the former member's ID",
         }
     }
 }

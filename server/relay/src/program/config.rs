@@ -246,7 +246,7 @@ fn check_circuits(list: &ConfigValue<'_>, interfaces: &[AccessInterface], relay:
         let circuit_id = interface.circuit_id.value(&interface.name, &[0; 6]);
         if let Some(other) = circuits.insert(circuit_id, &interface.name) {
             list.fail(format!(
-                "{other} and {} have the same circuit-id; add {{interface}} or {{vlan}} to \
+                "{other} and {} have the same circuit ID; add {{interface}} or {{vlan}} to \
                  circuit_id",
                 interface.name
             ));
@@ -284,7 +284,8 @@ fn read_interface(mut section: Section<'_>, relay: Option<&Relay>) -> Option<Acc
         let mode = item.parse(guard_mode)?;
         if lacks_ipv4 && mode != GuardMode::Off {
             item.fail(
-                "requires an IPv4 address in relay.servers; to filter IPv6, set guard6 instead",
+                "requires an IPv4 address in relay.servers; to filter IPv6 traffic, set guard6 \
+                 instead",
             );
         }
         Some(mode)

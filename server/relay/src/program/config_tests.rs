@@ -102,7 +102,7 @@ fn problems_have_their_line_and_say_what_to_write() {
     );
     check(
         &(SMALL.to_owned() + "[[interface]]\nname = \"sub1\"\ncircuit_id = \"sub0\"\n"),
-        "relay.toml:5: interface: sub0 and sub1 have the same circuit-id; add {interface} or \
+        "relay.toml:5: interface: sub0 and sub1 have the same circuit ID; add {interface} or \
          {vlan} to circuit_id",
     );
     check(

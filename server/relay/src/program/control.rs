@@ -261,7 +261,7 @@ pub(crate) fn recovery_state(recovery: &Recovery<impl Copy + Ord>) -> &'static s
 pub(crate) fn guard_note(mode: GuardMode) -> &'static str {
     match mode {
         GuardMode::Filter => "",
-        GuardMode::Learn => ", learn mode: packets are counted but not dropped",
+        GuardMode::Learn => ", learn mode: unauthorized packets are counted but not dropped",
         GuardMode::Off => ", not guarded",
     }
 }

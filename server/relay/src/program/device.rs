@@ -155,9 +155,9 @@ impl Device {
                 tracing::warn!(
                     event = "leasequeries_ignored",
                     server = %health.server,
-                    "{} answers DHCP requests, but not leasequeries; permit queries from {} on \
-                     that server. Otherwise, if the subscriber table is lost, subscribers will be \
-                     blocked until their next DHCP exchange",
+                    "{} answers DHCP requests, but not leasequeries; configure that server to \
+                     permit queries from {}. Otherwise, if the subscriber table is lost, \
+                     subscribers will be blocked until their next DHCP exchange",
                     health.server.ip(),
                     self.giaddr
                 );
@@ -384,7 +384,7 @@ impl Device {
 
     /// Returns why the kernel does not filter. `None` if it does.
     pub(crate) fn kernel_fault(&self) -> Option<&str> {
-        let lacks = "nftables was unavailable at startup; see `guard_refused` in the log";
+        let lacks = "nftables was unavailable at startup; see the `guard_refused` event in the log";
         self.refused_by_kernel.as_deref().or(self.lacks_table.then_some(lacks))
     }
 
@@ -401,7 +401,7 @@ impl Device {
                 passes = %mac_text(passes),
                 refused = %mac_text(refused),
                 "two servers report different clients for {}; only the client that contacted a \
-                 server most recently may use the address",
+                 server most recently is allowed to use the address",
                 address.ip
             ),
             OperatorReport::LeaseMoved { address, hardware, from, to } => tracing::info!(
@@ -410,7 +410,7 @@ impl Device {
                 mac = %mac_text(hardware),
                 from = from.map(|from| &self.settings.interface(from).name[..]),
                 to = self.settings.interface(*to).name,
-                "a client has renewed its address on a different interface"
+                "a client has renewed its lease on a different interface"
             ),
             OperatorReport::Opened => tracing::warn!(
                 event = "guard_opened",

@@ -22,13 +22,13 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "address_conflict",
         "Two servers report different clients for the same address, usually after a network \
-         partition. The client that contacted a server most recently may use the address. The \
-         other client is blocked until it sends a DHCP message.",
+         partition. The client that contacted a server most recently is allowed to use the \
+         address. The other client is blocked until it sends a DHCP message.",
     ),
     (
         "lease_moved",
-        "A client has renewed its address on a different interface, and is now blocked on the \
-         previous one. If the client has not moved, another host is using its identity.",
+        "A client has renewed its lease on a different interface, and is now blocked on the \
+         previous one. If the client has not moved, another host is impersonating the client.",
     ),
     (
         "guard_opened",
@@ -74,7 +74,7 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "interface_up",
         "The relay agent is now serving clients on this interface. The `giaddr` field shows the \
-         gateway address that it sends to the servers.",
+         gateway address that the relay agent puts in relayed messages.",
     ),
     (
         "interface_down",
@@ -96,7 +96,7 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "interface_receive_failed",
         "The packet socket on this interface failed. Clients on the interface will not be served \
-         until the relay agent reopens the socket, which it attempts within 5 seconds.",
+         until the relay agent reopens the socket. The next attempt is made within 5 seconds.",
     ),
     (
         "connection_not_accepted",
@@ -119,18 +119,20 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "bulk_leasequery_failed",
         "Bulk leasequery to a server failed; see the error. The query is retried with a backoff of \
-         up to a minute, and addresses are queried individually in the meantime. If the server \
-         does not support leasequery over TCP, set `tcp = false` in [leasequery].",
+         up to a minute, and in the meantime the relay agent sends a separate leasequery for each \
+         address. If the server does not support leasequery over TCP, set `tcp = false` in \
+         [leasequery].",
     ),
     (
         "changes_not_followed",
-        "A server does not support active leasequery (RFC 7724). If the relay agent does not see a \
-         lease being renewed, it queries the server before that lease expires.",
+        "Active leasequery (RFC 7724) is unavailable on a server: the feature is disabled, not \
+         permitted for this relay agent, or not supported. Unless another server provides it, the \
+         relay agent polls for lease changes every 45 seconds.",
     ),
     (
         "leasequery_not_sent",
-        "A subscriber could not be looked up, because too many leasequeries are pending. Its \
-         traffic will be permitted after its next DHCP exchange.",
+        "The relay agent could not look up a subscriber's lease, because too many leasequeries are \
+         pending. The subscriber's traffic will be permitted after its next DHCP exchange.",
     ),
     (
         "refused_packets_unknown",
@@ -140,7 +142,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "table_changes_unknown",
-        "Cannot monitor the subscriber table for changes by other programs; see the error.",
+        "The relay agent cannot monitor its nftables table for changes made by other programs. The \
+         `error` field shows the cause.",
     ),
     (
         "table_not_written",
@@ -165,8 +168,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "interface6_up",
-        "The relay agent is now serving DHCPv6 clients on this interface, and has installed their \
-         routes.",
+        "The relay agent is now serving DHCPv6 clients on this interface, and has installed the \
+         routes to those clients.",
     ),
     (
         "interface6_down",

@@ -151,8 +151,9 @@ async fn follow_changes<F: Protocol, D: Requestor<F>>(
         event = "changes_not_followed",
         %server,
         error,
-        "this server does not support active leasequery; instead, the relay agent will check each \
-         lease with the server before the lease expires"
+        "active leasequery is unavailable on this server (disabled, not permitted or not \
+         supported); unless another server provides it, the relay agent will poll for lease \
+         changes every 45 seconds"
     );
 }
 
@@ -207,8 +208,8 @@ async fn fetch_all<F: Protocol, D: Requestor<F>>(
                         event = "bulk_leasequery_failed",
                         %server,
                         error,
-                        "this server did not answer the bulk leasequery; addresses will be queried \
-                         individually"
+                        "this server did not answer the bulk leasequery; the relay agent will send \
+                         a separate leasequery for each address"
                     );
                     if states.failed.get() == states.servers_len {
                         device.borrow_mut().progress(Progress::NoBulkLeasequery);

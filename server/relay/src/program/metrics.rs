@@ -38,7 +38,10 @@ pub(crate) fn install() -> Result<PrometheusHandle, BuildError> {
     );
     describe_counter!("leasehold_relay_messages_total", "DHCP messages that were relayed.");
     describe_counter!("leasehold_relay_dropped_total", "DHCP messages that were dropped.");
-    describe_counter!("leasehold_relay_asked_total", "Addresses looked up by leasequery.");
+    describe_counter!(
+        "leasehold_relay_asked_total",
+        "IPv4 addresses for which the relay agent sent a leasequery."
+    );
     describe_counter!(
         "leasehold_relay_address_conflicts_total",
         "Leasequery replies that showed a subscriber's address as leased to a different client."

@@ -74,8 +74,8 @@ impl StateDir {
                 let octets = octets.with_context(|| {
                     format!(
                         "{} must contain 1 to {RELAY_ID_LEN_MAX} octets in hexadecimal. You can \
-                         delete the file to generate a new relay-id, but leasequeries for the new \
-                         relay-id will not return existing leases",
+                         delete the file to generate a new relay ID, but leasequeries for the new \
+                         ID will not return existing leases",
                         path.display()
                     )
                 })?;
@@ -164,7 +164,7 @@ fn random_duid() -> Result<Vec<u8>> {
     let mut random = [0; 16];
     let source = rustls::crypto::aws_lc_rs::default_provider().secure_random;
     if SecureRandom::fill(source, &mut random).is_err() {
-        bail!("cannot generate a random relay-id");
+        bail!("cannot generate a random relay ID");
     }
     Ok([&DUID_UUID[..], &random].concat())
 }

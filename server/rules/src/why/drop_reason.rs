@@ -105,7 +105,8 @@ table! {
          server is not one of yours, it is a rogue DHCP server: use its IP address to track it \
          down.";
     "recorded",
-        "The client's release or decline was recorded. These message types do not require a reply.";
+        "The client's release or decline was recorded. These message types do not require a reply. \
+         No action is needed.";
     /// The address for this client is being probed. An offer follows.
     BeingProbed => "being_probed",
         "The server is pinging the address before offering it to this client \
@@ -114,8 +115,8 @@ table! {
     // No address for this client.
     "ipv6_only",
         "The client supports IPv6-only operation, and the `ipv6-only-preferred` option is \
-         configured for it. If the client needs an IPv4 address, remove the option from its \
-         subnet, class or reservation.";
+         configured for it, so no IPv4 address was assigned. If the client needs an IPv4 address, \
+         remove the option from the client's subnet, class or reservation.";
     /// No subnet is configured for the link of the client.
     NoSubnet => "no_subnet",
         "No subnet is configured for this client's link. In network.toml, check that the relay \
@@ -136,10 +137,10 @@ table! {
     /// them.
     AddressesWait => "addresses_wait",
         "The remaining addresses in the pools are temporarily withheld, because an unreachable or \
-         removed server may have leased them. They are withheld for at most `cluster.mclt` plus \
-         `cluster.margin`, counted from the last contact with that server. To free them sooner, \
-         bring that server back online, or make sure that it is powered off and run `leasehold \
-         cluster resume`.";
+         removed server may have leased them. They become available no later than `cluster.mclt` \
+         plus `cluster.margin` after the last contact with that server. To free them sooner, bring \
+         that server back online, or make sure that it is powered off and run `leasehold cluster \
+         resume`.";
     "unseen_promises",
         "The address is temporarily withheld, because a former member may have leased it. After \
          the cluster is restored from a backup or a member is declared down, such addresses are \
@@ -152,9 +153,9 @@ table! {
          return this server to service with `leasehold cluster undrain`.";
     /// The subnet serves only clients with a reservation, and this one has none.
     NotKnown => "not_known",
-        "Only clients with a reservation are served on this subnet (`clients.known_only`, or \
-         `bootp = \"reserved\"`), and this client has none. Add a reservation, and check that its \
-         identifiers exactly match the identifiers that the client sends.";
+        "Only clients with a host reservation are served on this subnet (`clients.known_only`, or \
+         `bootp = \"reserved\"`), and this client has none. Add a reservation, and check that the \
+         identifiers in the reservation exactly match what the client sends.";
     /// The operator has blocked the client.
     Blocked => "blocked",
         "An operator has blocked this client. Run `leasehold host show NAME` to see whether the \
@@ -171,7 +172,7 @@ table! {
          compare that class's `match` expression with what the client sends.";
     "no_pool",
         "The address is neither in a pool nor reserved for this client, or the client's subnet has \
-         no pool. Add a pool or a reservation.";
+         no pool. Add a pool or a host reservation.";
     /// A host answered at every address that was probed for this client.
     AddressesInUse => "addresses_in_use",
         "Every address that the server tried to offer this client responded to a ping, although \
@@ -183,36 +184,37 @@ table! {
          `clients.bootp` for that subnet.";
     /// A BOOTP client needs an infinite lease, and this member has no quorum for it.
     NoPermanentPromise => "no_permanent_promise",
-        "The server has no quorum, so it can grant only short leases and cannot assign the \
-         permanent address that a BOOTP client needs. Start or reconnect another member.";
+        "The server cannot reach a quorum of members, so it can grant only short leases and cannot \
+         assign the permanent address that a BOOTP client needs. Start or reconnect another \
+         member.";
 
     // Limits.
     /// The clients with this remote-id have all addresses that they may have.
     RemoteIdLimit => "remote_id_limit",
-        "The clients that share this client's remote-id (option 82) have reached the \
+        "The clients that share this client's remote ID (option 82) have reached the \
          `clients.addresses_per_remote_id` limit. Release one of their leases, or raise the limit.";
     /// The clients of this circuit have all addresses that they may have.
     CircuitIdLimit => "circuit_id_limit",
         "The clients on this subscriber line have reached the `clients.addresses_per_circuit_id` \
          limit. The default limit is half of the addresses in the pools, with a minimum of 16 and \
          a maximum of 128. Release one of the line's leases, or raise the limit. If the relay \
-         agent sends no circuit-id, set `clients.addresses_per_remote_id` instead.";
+         agent sends no circuit ID, set `clients.addresses_per_remote_id` instead.";
     /// The hardware address has all addresses that it may have with different client identifiers.
     HardwareLimit => "hardware_limit",
         "The device with this MAC address has obtained leases under several client identifiers, \
-         and has reached the `clients.addresses_per_mac` limit. The default limit is 64, or 4 when \
-         fewer than 20% of the pool addresses are free. If the client identifiers all belong to \
-         one client, set `clients.ignore_client_id`. Otherwise, raise the limit.";
+         and has reached the `clients.addresses_per_mac` limit. The default limit is 64, and drops \
+         to 4 when fewer than 20% of the pool addresses are free. If the client identifiers all \
+         belong to one client, set `clients.ignore_client_id`. Otherwise, raise the limit.";
     /// The clients of this class have all addresses that they may have.
     ClassLimit => "class_limit",
-        "The client's class has reached the lease limit in its `addresses` setting. Release a \
-         lease in that class, or raise the limit.";
+        "The client's class has reached its lease limit (the class's `addresses` setting). Release \
+         a lease in that class, or raise the limit.";
     /// The client or its circuit has declined the permitted number of addresses.
     DeclineLimit => "decline_limit",
-        "The client or its subscriber line has declined too many addresses. The client will get \
-         another address, but the declined address is not quarantined and may be assigned to other \
-         clients. Find the hosts that are using addresses without a lease, or check whether the \
-         client is faulty.";
+        "Too many addresses have been declined by this client, or by the clients on its subscriber \
+         line. The client will get another address, but the declined address is not quarantined \
+         and may be assigned to other clients. Find the hosts that are using addresses without a \
+         lease, or check whether the client is faulty.";
     /// One client sent too many messages.
     ClientRate => "client_rate",
         "The client is exceeding the per-client rate limit (`rates.client`, set for the subnet or \
@@ -242,8 +244,8 @@ table! {
          clients will retransmit, and will be answered when the load drops.";
     /// The message has waited for so long that its client has repeated it.
     TooOld => "too_old",
-        "The message was dropped after more than 3 s in the queue, by which time the client will \
-         have retransmitted it. If this happens often, the server needs more CPU capacity.";
+        "The message was dropped after more than 3 s in the queue, because the client has probably \
+         retransmitted it by now. If this happens often, the server needs more CPU capacity.";
     /// The kernel dropped the message, because the buffer of the socket was full.
     SocketFull => "socket_full",
         "The kernel dropped the message because the socket buffer was full. The client will \
@@ -254,9 +256,9 @@ table! {
     /// The client has no lease, or not of this address.
     UnknownClient => "unknown_client",
         "The client is renewing or releasing an address for which it has no lease in this cluster. \
-         A DHCP server outside the cluster may hold the lease. If there is no such server, set \
-         `clients.authoritative = \"clients\"`. The cluster will then reject such renewals, and \
-         the client will request a new address immediately.";
+         A DHCP server outside the cluster may have granted the lease. If there is no such server, \
+         set `clients.authoritative = \"clients\"`. The cluster will then reject such renewals, \
+         and the client will request a new address immediately.";
     /// The address does not belong on the link, and another server may know more.
     NotAuthoritative => "not_authoritative",
         "The client is requesting an address from another network. No DHCPNAK was sent, because \
@@ -265,25 +267,25 @@ table! {
     /// The message lacks the address that its type needs.
     NoRequestedAddress => "no_requested_address",
         "The message does not specify the client's IP address, which is required for this message \
-         type. The client is faulty, and should start over with a DHCPDISCOVER.";
+         type. The client is faulty. To get a lease, it must start over with a DHCPDISCOVER.";
     /// A DHCPRELEASE or DHCPDECLINE did not come from the client that has the address, or not from
     /// its place.
     NotFromClient => "not_from_client",
-        "A message that releases or declines this client's address was ignored, because its \
-         subscriber line or source address does not match the lease. If the client has moved, it \
-         will get a new address on its next request.";
+        "A release or decline message for this client's address was ignored, because the message \
+         came from a subscriber line or source address that does not match the lease. If the \
+         client has moved, it will get a new address on its next request.";
     "held_by_another",
         "The address is leased to another client; `leasehold lease show ADDRESS` identifies that \
          client. If this client was sent a DHCPNAK, it will request a new address. If the address \
-         is reserved for this client and the other client is gone, run `leasehold lease release \
-         ADDRESS --now`.";
+         is reserved for this client and the other client has left the network, run `leasehold \
+         lease release ADDRESS --now`.";
     "not_yet_free",
         "The address was recently leased to another client. Either that client may still be using \
          it, or some servers have not yet confirmed that the lease has ended. `leasehold lease \
          show ADDRESS` shows how long the address will remain unavailable and how to free it.";
     "reserved_for_another",
-        "The address is reserved for another client. If it is meant for this client, correct the \
-         reservation's identifier.";
+        "The address is reserved for another client. If the reservation is meant for this client, \
+         correct the reservation's identifier.";
     "declined",
         "The address is quarantined because a client found another host using it. Find that host. \
          The quarantine ends after the time set in `lease.quarantine`, or when you run `leasehold \
@@ -297,8 +299,8 @@ table! {
     "no_such_binding",
         "The client released an address that it no longer holds. No action is needed.";
     "promised_since",
-        "The release was ignored, because the client has since acquired the address again. No \
-         action is needed.";
+        "The release was ignored, because the client obtained a new lease on the address after \
+         sending the release. No action is needed.";
 
     // DHCPNAK.
     "the client is blocked",
@@ -323,16 +325,17 @@ table! {
          a DHCPNAK and will request a new address. If the client should keep this address, compare \
          the pool's `classes` setting with the client's classes.";
     "the address belongs to a router or a server",
-        "The client requested an address that is in a pool, but belongs to a router, a relay agent \
-         or a cluster member. The client was sent a DHCPNAK and will request a new address. No \
-         action is needed.";
+        "The requested address is within a pool, but is already used by a router, a relay agent or \
+         a cluster member. The client was sent a DHCPNAK and will request a new address. No action \
+         is needed.";
     "another client has the address",
-        "The client tried to renew an address that now belongs to another client. The address was \
-         reassigned after an operator ran `cluster resume`. The client was sent a DHCPNAK and will \
-         request a new address. No action is needed.";
+        "The client tried to renew its lease, but the address is now leased to another client. The \
+         address was reassigned after an operator ran `leasehold cluster resume`, which frees the \
+         addresses that are withheld while a server is unreachable. The client was sent a DHCPNAK \
+         and will request a new address. No action is needed.";
     "the server of the offer does not answer",
-        "The client accepted an offer from a server that has since stopped serving clients. The \
-         client was sent a DHCPNAK on behalf of that server and will start over with a \
+        "The client accepted an offer from a server that has since stopped serving clients. This \
+         server sent a DHCPNAK on that server's behalf, so the client will start over with a \
          DHCPDISCOVER. No action is needed.";
     "the offer has run out",
         "The offer expired, and the address was offered to another client. This client was sent a \
@@ -369,17 +372,19 @@ table! {
         "This member's database is inconsistent with the rest of the cluster. To recover the \
          member, run `leasehold cluster rejoin`.";
     "not_while_isolated",
-        "The server has no quorum, so it cannot tell whether the address has been reassigned. \
-         Until the quorum is restored, the client can only be assigned a different address.";
+        "The server cannot reach a quorum of members, so it cannot tell whether the address has \
+         been reassigned. Until the quorum is restored, the server can offer the client a \
+         different address, but not the requested one.";
     "no_authority",
-        "The server has no quorum and cannot grant more leases. Start or reconnect another member.";
+        "The server cannot reach a quorum of members, and cannot grant any more leases on its own. \
+         Start or reconnect another member.";
     /// The command could not be proposed, or its outcome is unknown.
     NotProposed => "not_proposed",
         "The lease was not committed in time, or the outcome of the commit is unknown. The client \
          will retransmit. If this persists, check `leasehold cluster status`.";
     "stale_session",
-        "The server lost the quorum or restarted while processing the message. The client will \
-         retransmit. No action is needed.";
+        "The server restarted or lost contact with a majority of the members while processing the \
+         message. The client will retransmit. No action is needed.";
     "not_server",
         "This member was removed from the cluster. Stop the member, or add it back to the cluster.";
 
@@ -388,14 +393,15 @@ table! {
     RelayNotPermitted => "relay_not_permitted",
         "The message appears to be relayed, but did not come from a permitted relay agent. If the \
          sender is a legitimate relay agent and `clients.permitted_relays` is set, add the \
-         sender's address to that list. If that list is not set, the sender was rejected because \
-         its address is in a pool: add the address to the subnet's `routers` or `relays` setting. \
-         If the sender is not a relay agent, it is forging messages.";
+         sender's address to that list. If `clients.permitted_relays` is not set, the sender was \
+         rejected because its address lies within a client address pool; to permit the sender, add \
+         its address to the subnet's `routers` or `relays` setting. If the sender is not a relay \
+         agent, it is forging messages.";
     /// This member has no interface on the link to which the reply must go.
     NoPath => "no_path",
-        "The reply has to be sent directly on the client's link, but this server is not configured \
-         with an interface on that link. Add the interface to `dhcp.interfaces`, or use a relay \
-         agent.";
+        "The reply has to be sent directly on the client's link, but this server is not listening \
+         on an interface attached to that link. Add the interface to `dhcp.interfaces`, or use a \
+         relay agent.";
     /// The system refused to send the reply.
     SendFailed => "send_failed",
         "The reply could not be sent. Check the server's routes and firewall. The error \"host \
@@ -418,8 +424,8 @@ table! {
     /// The message is shorter than a BOOTP message.
     TooShort => "too_short",
         "The message was rejected because it is shorter than 300 octets and \
-         `clients.short_messages` is `false`. Remove that setting, because many clients send short \
-         messages.";
+         `clients.short_messages` is `false`. Remove that setting to accept short messages, which \
+         many legitimate clients send.";
     /// The frame of a direct client has wrong lengths or checksums.
     DamagedFrame => "damaged_frame",
         "A frame from the client's link had an invalid length or checksum. If this happens often, \
@@ -430,7 +436,8 @@ table! {
     "too_long",
         "The message exceeds the maximum size of a DHCP message. The sender is not a DHCP client.";
     "invalid_op",
-        "The message is neither a request nor a reply. The sender is not a DHCP client.";
+        "The message's `op` field is neither BOOTREQUEST nor BOOTREPLY. The sender is not a DHCP \
+         client.";
     "hardware_length",
         "The hardware address length (`hlen`) exceeds the size of the `chaddr` field. The client \
          is faulty.";
@@ -468,15 +475,16 @@ table! {
     /// A leasequery has no key, or several.
     QueryKeys => "query_keys",
         "A leasequery must specify exactly one address or identifier to look up, but this query \
-         has none or several. The requestor is faulty.";
+         specifies either none or more than one. The requestor is faulty.";
     /// A leasequery over UDP is about all VPNs at once, or has an unassigned type of VPN.
     QueryVpn => "query_vpn",
-        "The leasequery must identify a single VPN, but it requests all VPNs or uses an unknown \
-         Virtual Subnet Selection (VSS) type.";
+        "The leasequery must identify a single VPN, but this query requests all VPNs or uses an \
+         unknown Virtual Subnet Selection (VSS) type.";
     /// A leasequery has a dialect that is switched off.
     QueryDialect => "query_dialect",
-        "The query uses a variant of the leasequery protocol that is disabled on this server. To \
-         enable the variant, add it to `leasequery.dialects`.";
+        "The query uses a leasequery dialect (the RFC or the pre-standard draft version of the \
+         protocol) that is disabled on this server. To accept such queries, add the dialect to \
+         `leasequery.dialects`.";
     /// This member knows that its ledger lacks leases.
     QueryDataIncomplete => "query_data_incomplete",
         "The member is rebuilding a damaged database or has just joined the cluster. It will \
@@ -506,14 +514,15 @@ table! {
     // Only in DHCPv6. Most of these also explain a status in a reply.
     /// All prefixes of the client's pools are delegated.
     NoPrefix => "no_prefix",
-        "All prefixes in the client's pools are either delegated or temporarily reserved for their \
-         previous subscribers (see the pool's `hold` setting). Define another `[[prefix_pool]]`, \
-         and add it to the subnet's `prefix_pools` list.";
+        "All prefixes in the client's pools are either delegated or temporarily held for the \
+         subscribers that last used them (see the pool's `hold` setting). Define another \
+         `[[prefix_pool]]`, and add it to the subnet's `prefix_pools` list.";
     /// The free prefixes overlap leases of another length.
     PrefixesOverlap => "prefixes_overlap",
-        "The pool's delegated prefix length has changed, and its new prefixes overlap old ones \
-         that may still be in use. Each new prefix becomes available when the overlapping lease \
-         expires. To serve clients until then, add a second `[[prefix_pool]]`.";
+        "The pool's delegated prefix length has changed, and prefixes of the new length overlap \
+         previously delegated prefixes that may still be in use. Each new prefix becomes available \
+         when the overlapping lease expires. To serve clients until then, add a second \
+         `[[prefix_pool]]`.";
     /// The line has all IPv6 leases of this type that it may have.
     LineLimit => "line_limit",
         "The subscriber line has reached the `clients6.prefixes_per_line` or \
@@ -524,9 +533,10 @@ table! {
     /// The message has more IAs of one type than get a lease.
     TooManyIas => "too_many_ias",
         "The client requested more addresses or prefixes than allowed. A client that is identified \
-         by its DUID may have 4 addresses and 4 prefixes. A client that is identified in another \
-         way (see `clients6.identify_by`) may have only one of each. Identity associations (IAs) \
-         beyond the limit get no lease. Configure the client to request fewer IAs.";
+         by its DUID may have 4 addresses and 4 prefixes. A client that is identified by anything \
+         other than its DUID (see `clients6.identify_by`) may have only one of each. Identity \
+         associations (IAs) beyond the limit get no lease. Configure the client to request fewer \
+         IAs.";
     /// The client names a lease of another link.
     NotOnLink => "not_on_link",
         "The client has an address or prefix from another link, most likely because it has moved. \
@@ -557,8 +567,9 @@ table! {
     Relay6NotPermitted => "relay6_not_permitted",
         "A Relay-forward message came from an address that is not permitted to relay. If \
          `clients6.permitted_relays` is set, only the listed addresses are permitted; otherwise, \
-         link-local and leased addresses are rejected. If the sender is a legitimate relay agent, \
-         add it to `clients6.permitted_relays`. If not, it is forging messages.";
+         messages from link-local addresses and from addresses leased to clients are rejected. If \
+         the sender is a legitimate relay agent, add it to `clients6.permitted_relays`. Any other \
+         sender is forging relayed messages.";
     /// A client has sent to the address of this member.
     ClientUnicast => "client_unicast",
         "The client sent its message by unicast instead of multicasting it to ff02::1:2, so the \
@@ -567,8 +578,9 @@ table! {
          a load generator, configure it to act as a relay agent.";
     /// The relay layers do not fit into a lease.
     RelayDataTooLong => "relay_data_too_long",
-        "The relay agents' headers and identifiers exceed 1,000 octets in total, so they cannot \
-         be stored with the lease. Configure a shorter Interface-Id, Remote-ID or Subscriber-ID.";
+        "The relay agents' headers and identifiers exceed 1,000 octets in total, so they cannot be \
+         stored with the lease. Configure the relay agents to send a shorter interface ID, remote \
+         ID or subscriber ID.";
     /// The message lacks an option that its type requires.
     MissingOption => "missing_option",
         "The message is missing an option that is required for this message type: the Client \
@@ -591,8 +603,9 @@ table! {
          network.";
     /// A registration needs the log.
     RegistrationWithoutQuorum => "registration_without_quorum",
-        "The server has no quorum, so it cannot record the address that the client is registering. \
-         The client can still use the address. Start or reconnect another member.";
+        "The server cannot reach a quorum of members, so it cannot record the address that the \
+         client is registering. The client can still use the address. Start or reconnect another \
+         member.";
     "option_malformed",
         "One of these parts of the message has an invalid length or value: a DUID, an identity \
          association (IA), or an option that identifies the subscriber line or VPN. The client or \

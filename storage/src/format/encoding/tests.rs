@@ -180,8 +180,9 @@ fn an_entry_with_an_unknown_command_stops_the_member() {
         entry.in_force(V7).map(|batch| batch.is_some()).map_err(|error| error.to_string())
     };
     assert_eq!(applied(V7, &[9, 2]), Ok(true), "it removes member 2");
-    let said = "a batch of commands contains data that this release does not support (field or \
-                variant 200 in Command): run the release that wrote it, or a later one";
+    let said = "a batch of commands contains data that this release does not support (unknown \
+                field or type code 200 in Command): run the release that wrote the data, or a \
+                later one";
     assert_eq!(applied(V7, &[200, 2]), Err(said.into()));
     let unknown_setting = applied(V7, &[14, 0, 99, 1, 0]);
     assert!(unknown_setting.is_err_and(|error| error.contains("variant 99 in Settings")));
@@ -233,8 +234,8 @@ fn damage(whole: &[u8]) {
     let mut other_version = whole.to_vec();
     other_version[0] = 1;
     let refused = decode_batch(&other_version).map_err(|error| error.to_string());
-    let said = "a batch of commands uses format version 1, but this release reads only versions \
-                6 to 8: run the release that wrote it, or a later one";
+    let said = "a batch of commands uses format version 1, but this release reads only versions 6 \
+                to 8: run the release that wrote the data, or a later one";
     assert_eq!(refused, Err(said.into()));
     for position in 0..whole.len() {
         for bit in 0..8 {

@@ -248,7 +248,7 @@ fn check_log_files(database: &Path, needs_write_ahead_log: bool) -> Result<()> {
         let bytes = fs::read(&path).map_err(|error| MigrationError::unreadable(&path, error))?;
         // A record has only the lower 32 bits of the number.
         if let Some(offset) = rocksdb_log::first_damage(&bytes, number as u32) {
-            let reason = format!("the record at byte {offset} is incomplete or has been changed");
+            let reason = format!("the record at byte {offset} is incomplete or corrupt");
             return Err(MigrationError::damaged(&path, reason));
         }
     }

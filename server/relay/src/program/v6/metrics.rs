@@ -16,7 +16,10 @@ pub(crate) fn describe() {
     );
     describe_counter!("leasehold_relay_messages6_total", "DHCPv6 messages that were relayed.");
     describe_counter!("leasehold_relay_dropped6_total", "DHCPv6 messages that were dropped.");
-    describe_counter!("leasehold_relay_asked6_total", "IPv6 addresses looked up by leasequery.");
+    describe_counter!(
+        "leasehold_relay_asked6_total",
+        "IPv6 addresses for which the relay agent sent a leasequery."
+    );
     describe_counter!(
         "leasehold_relay_refused_packets6_total",
         "IPv6 packets that the source guard dropped. Also counts packets that were permitted only \

@@ -45,7 +45,7 @@ pub(crate) fn start(
     ensure!(
         duid::is_valid(relay_id),
         "{}/relay-id must contain at least {DUID_LEN_MIN} octets for DHCPv6; delete the file to \
-         generate a new relay-id",
+         generate a new relay ID",
         settings.state_dir.display()
     );
     let mut tables = open_tables(settings)?;
