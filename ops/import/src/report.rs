@@ -102,11 +102,10 @@ impl ImportReport {
 const HEADINGS: [(Weight, &str); 3] = [
     (
         Weight::Missing,
-        "NOT CARRIED OVER. Clients may be served differently until you have completed these \
-         steps.",
+        "NOT CARRIED OVER. Clients may be served differently until you have done what stands here.",
     ),
-    (Weight::Changed, "CARRIED OVER WITH A DIFFERENCE. Check that the new behavior is acceptable."),
-    (Weight::Unneeded, "NOT NEEDED ANY MORE. No action is required."),
+    (Weight::Changed, "CARRIED OVER WITH A DIFFERENCE. Check that it is what you want."),
+    (Weight::Unneeded, "NOT NEEDED ANY MORE. Nothing has to be done."),
 ];
 
 impl fmt::Display for ImportReport {
