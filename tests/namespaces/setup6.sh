@@ -37,5 +37,5 @@ check "a server for both families" found "DHCP and DHCPv6" server1 --family all
 check "it answers in both" setup_says "is answering on .*192.0.2.1 and fe80:" server2 --family all
 check "a machine without IPv4 needs no flag" found DHCPv6 client1
 check "it answers" setup_says "is answering on .*fe80:" client2
-check "a family that member.toml lacks is not ignored" setup_says 'add \[dhcp\]' client1 --family all
+check "a family that member.toml lacks is not ignored" setup_says 'add a \[dhcp\]' client1 --family all
 check "an interface without IPv6 gets advice" setup_says "ip address add fd00" client3 eth0 --family ipv6
