@@ -234,7 +234,7 @@ fn show_where(members: &mut Members, concentrator: Option<&DemoConcentrator>, pl
         println!("            leasehold-relay status --state-dir {}", state_dir.display());
     }
     for process in alive {
-        println!("console     http://{}/ ({})", process.admin, process.name);
+        println!("console     http://{}/ of {}", process.admin, process.name);
         println!("            leasehold console --data {}", process.data().display());
     }
     match plan.exit_after {
