@@ -22,10 +22,10 @@ connect witness 192.168.5.3/24
 connect client ""
 
 main_process() { on "$1" systemctl show --property MainPID --value leasehold; }
-# Prints the IPv6 address that the client gets.
+# Prints the IPv6 address that the client gets. A DUID without a time is the same in each call.
 lease6() {
   : >"$work/leases6"
-  ip netns exec "$lab-client" dhclient -6 -d -cf /dev/null -sf /bin/true -lf "$work/leases6" --no-pid eth1 \
+  ip netns exec "$lab-client" dhclient -6 -D LL -d -cf /dev/null -sf /bin/true -lf "$work/leases6" --no-pid eth1 \
     >"$work/dhclient.out" 2>&1 &
   until_true grep -q iaaddr "$work/leases6"
   kill $!
@@ -132,7 +132,8 @@ on b sh -c 'rm -r /var/lib/leasehold/* /etc/leasehold/member.toml'
 tail -n 1 "$work/replace.out" >"$work/token"
 on b leasehold setup eth1 --join 192.168.5.1 --id 3 --yes <"$work/token" >"$work/setup-c.out" 2>&1
 [ "$(lease)" = "$address" ]
-[[ $(lease6) == fd00:5::* ]]
+address6=$(lease6)
+[[ $address6 == fd00:5::* ]]
 
 check "a witness joins"
 boot witness
@@ -194,7 +195,7 @@ on b sh -c 'rm -r /var/lib/leasehold/* /etc/leasehold/member.toml'
 on b leasehold setup eth1 --id 5 --restore /exchange/backup --password-file /exchange/password --renew-known-leases \
   --yes >"$work/restore.out"
 [ "$(lease)" = "$address" ]
-[[ $(lease6) == fd00:5::* ]]
+[ "$(lease6)" = "$address6" ]
 
 check "removal leaves the leases and no service"
 on a apt-get purge --yes leasehold >"$work/remove.out" 2>&1
