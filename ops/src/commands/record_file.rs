@@ -79,7 +79,7 @@ impl InputFile {
         let failure = iter::once_with(|| reader.join().err()).flatten();
         Ok(records
             .into_iter()
-            .chain(failure.map(|_| Err(anyhow!("cannot read the file to the end")))))
+            .chain(failure.map(|_| Err(anyhow!("cannot read the rest of the file")))))
     }
 
     /// Opens the file. A pipe can be read only once, so it is kept in memory.
