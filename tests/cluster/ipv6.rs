@@ -124,8 +124,11 @@ fn a_full_pool_is_explained_and_ipv4_shows_none_of_it() -> Result<()> {
     relay.send_octets(&[12, 0, 0])?;
     relay.send(&Client6::new(3).solicit().without(option::IA_NA).with(option::IA_NA, [0]))?;
 
-    let verdict =
-        says(server, "status", &["homes has no free prefixes", "no IPv6 lease (`no_prefix`)"])?;
+    let verdict = says(
+        server,
+        "status",
+        &["homes has no free prefixes", "cannot get an IPv6 lease (`no_prefix`)"],
+    )?;
     let advised = verdict.split('`').find_map(|part| part.strip_prefix("leasehold why "));
     says(server, &format!("why {}", advised.context("no command")?), &["no_prefix: "])?;
     says(server, "why --ip 2001:db8:100:7::1", &["DUID ", "2001:db8:100::/56"])?;

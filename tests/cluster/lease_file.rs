@@ -125,7 +125,7 @@ fn leases_of_other_servers_need_no_ethernet_address() -> Result<()> {
         fs::write(path("nobody.jsonl"), r#"{"ip":"10.16.1.7"}"#)?;
         let refusal = first.succeed(&["lease", "import", &path("nobody.jsonl")]).err();
         let refusal = refusal.map(|error| error.to_string()).unwrap_or_default();
-        ensure!(refusal.contains("needs `mac` or `client_id`"), "{refusal}");
+        ensure!(refusal.contains("needs a value for `mac` or `client_id`"), "{refusal}");
     }
     Ok(())
 }

@@ -146,7 +146,7 @@ fn pools_are_cut_divided_and_shared() {
             "pools = [\"2001:db8:2::/64\"]",
             "exclude = [\"2001:db8:2::/64\"]",
             "prefix = \"2001:db8:a2::/47\"",
-            "instead.\n  6:4: 2001:db8:a2::/56",
+            "`prefix_pools` list.\n  6:4: 2001:db8:a2::/56",
             "valid lifetime is outside the supported range",
         ],
     );

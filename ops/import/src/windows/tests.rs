@@ -43,7 +43,7 @@ fn an_office_moves_in() {
             r#""mac":"00:16:3e:00:00:02","client_id":null,"hostname":"desk.example.com","expires":2113804800"#,
             r#"{"ip":"10.0.10.51","vpn":null,"state":"declined","mac":null"#,
             "!{\"ip\":\"10.0.10.20\"",
-            "expressions do not support `fqdn`. Add a [[class]].\n  f1:64: policy by name",
+            "expressions do not support `fqdn`. Recreate the policy as a [[class]].\n  f1:64: policy by name",
             "scope 10.0.30.0",
             "!10.0.30.0/24",
         ],

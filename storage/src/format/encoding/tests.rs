@@ -185,7 +185,7 @@ fn an_entry_with_an_unknown_command_stops_the_member() {
                 later one";
     assert_eq!(applied(V7, &[200, 2]), Err(said.into()));
     let unknown_setting = applied(V7, &[14, 0, 99, 1, 0]);
-    assert!(unknown_setting.is_err_and(|error| error.contains("variant 99 in Settings")));
+    assert!(unknown_setting.is_err_and(|error| error.contains("type code 99 in Settings")));
     assert_eq!(applied(V7, &[9]), Ok(false), "no program can read it");
     assert_eq!(applied(V6, &[200, 2]), Ok(false), "as fc4ce52 does");
 }

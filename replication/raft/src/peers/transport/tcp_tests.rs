@@ -244,7 +244,7 @@ fn unusable_certificates_are_named() {
     let error = TcpTransport::with_own_authority("", "", "").err().map(|error| error.to_string());
     assert_eq!(
         error.as_deref(),
-        Some("unusable TLS settings: peer certificate: no certificate found")
+        Some("the TLS settings cannot be used: peer certificate: no certificate found")
     );
 }
 
