@@ -150,7 +150,7 @@ dpkg-deb --raw-extract "$packages"/leasehold_*.deb "$work/next"
 ip -n "$lab-client" address add 192.168.5.9/24 dev eth1
 LEASEHOLD_PROFILE=$work/a/alice.toml ip netns exec "$lab-client" \
   "$work/next/usr/bin/leasehold" cluster status | grep -q "^mode"
-ip -n "$lab-client" address flush dev eth1
+ip -4 -n "$lab-client" address flush dev eth1
 
 check "an upgrade in place"
 sed -i 's/^Version: .*/&+next/' "$work/next/DEBIAN/control"
