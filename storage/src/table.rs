@@ -153,6 +153,24 @@ impl Table {
         places.map(|place| (place, &self.slot(place.slot()).binding))
     }
 
+    /// Loads a client's index entries into the processor's cache. The cache misses overlap here,
+    /// while separate lookups or insertions would wait for one after the other.
+    fn prefetch_indexes<const N: usize>(
+        &self,
+        client: &ClientKey,
+        hardware: &HardwareAddress,
+        sub_options: [(IndexKey, Option<&[u8]>); N],
+    ) {
+        // All hashes come first, so that the reads are close enough to each other to overlap.
+        let by_sub_option = sub_options.map(|(key, value)| self.relay_indexes.index(key, value?));
+        let (client, hardware) = (self.hash_client(client), self.hash_hardware(hardware));
+        self.by_client.prefetch(client);
+        self.by_hardware.prefetch(hardware);
+        for (index, hash) in by_sub_option.into_iter().flatten() {
+            index.prefetch(hash);
+        }
+    }
+
     /// Adds a slot to the sets of its client and its hardware address.
     fn index_client(&mut self, slot: u32) {
         let binding = &self.slot(slot).binding;
@@ -296,14 +314,7 @@ impl LedgerView for Table {
     }
 
     fn prefetch(&self, client: &ClientKey, hardware: &HardwareAddress, remote: Option<&[u8]>) {
-        // All hashes come first, so that the reads are close enough to each other to overlap.
-        let by_remote_id = remote.and_then(|id| self.relay_indexes.index(IndexKey::RemoteId, id));
-        let (client, hardware) = (self.hash_client(client), self.hash_hardware(hardware));
-        self.by_client.prefetch(client);
-        self.by_hardware.prefetch(hardware);
-        if let Some((index, hash)) = by_remote_id {
-            index.prefetch(hash);
-        }
+        self.prefetch_indexes(client, hardware, [(IndexKey::RemoteId, remote)]);
     }
 
     fn bindings_changed_after(
@@ -370,6 +381,9 @@ impl LedgerTable for Table {
             self.change(slot, |record| *record = binding);
             self.index_client(slot);
         } else {
+            let line = [IndexKey::CircuitId, IndexKey::RemoteId];
+            let line = line.map(|key| (key, key.value_of(&binding)));
+            self.prefetch_indexes(&binding.client, &binding.hardware, line);
             let slot = self.new_slot(binding);
             self.index_duid(slot, None);
             self.index_client(slot);
