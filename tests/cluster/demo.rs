@@ -2,15 +2,32 @@
 
 use std::io::{BufRead, BufReader};
 use std::path::Path;
-use std::process::Stdio;
+use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use tests::member::binary;
-use tests::process;
+use tests::{process, wait};
 
-/// Checks the output of a demo. Without `exit_after`, it is interrupted as soon as it is up.
+/// Waits until the surviving server has granted each kind of lease to the continuous traffic.
+fn await_traffic(said: &str) -> Result<()> {
+    let data = said.lines().find_map(|line| line.split_once("lease list --data "));
+    let (_, data) = data.context("the demo did not print a data directory")?;
+    wait::success(|| {
+        let mut list = Command::new(binary()?);
+        list.args(["lease", "list", "--family", "all", "--output", "json", "--data", data]);
+        let leases = String::from_utf8(list.output()?.stdout)?;
+        let ipv4 = ["\"10.20.0.10\"", "10.21.", "10.22.", "10.23.", "10.30.", "iphone-"];
+        let ipv6 = ["2001:db8:20:", "2001:db8:21:", "2001:db8:30:", "2001:db8:100:"];
+        for text in ipv4.into_iter().chain(ipv6) {
+            ensure!(leases.contains(text), "no lease contains {text}");
+        }
+        Ok(())
+    })
+}
+
+/// Checks the output of a demo. Without `exit_after`, it is interrupted once its traffic arrives.
 fn demo_shows(environment: &[&str], exit_after: Option<&str>, expected: &[&str]) -> Result<()> {
     let (program, (output, writer)) = (binary()?, std::io::pipe()?);
     let errors = writer.try_clone()?;
@@ -20,9 +37,11 @@ fn demo_shows(environment: &[&str], exit_after: Option<&str>, expected: &[&str])
         command.stdin(Stdio::null()).stdout(writer).stderr(errors);
     })?;
     let mut said = String::new();
+    let mut traffic = Ok(());
     for line in BufReader::new(output).lines() {
         let line = line?;
         if exit_after.is_none() && line.starts_with("up ") {
+            traffic = await_traffic(&said);
             kill(Pid::from_raw(child.id().try_into()?), Signal::SIGINT)?;
         }
         said += &format!("{line}\n");
@@ -39,7 +58,7 @@ fn demo_shows(environment: &[&str], exit_after: Option<&str>, expected: &[&str])
     ]) {
         ensure!(said.contains(words), "{words:?} is not in:\n{said}");
     }
-    Ok(())
+    traffic
 }
 
 #[test]

@@ -7,10 +7,9 @@
 //! the end, a server without its bucket answers, too (RFC 3074).
 
 use super::link::BroadcastLink;
+use super::message4::{Action, DATAGRAM_LEN, Lease4, Message4, Relay4, SOURCE_PORT, put};
 use anyhow::{Context, Result, bail};
-use server_wire::{
-    Header, Message, MessageType, MessageWriter, Op, OptionCode, SubOptionCode, SubOptionWriter,
-};
+use server_wire::{Header, Message, MessageType, MessageWriter, Op, OptionCode, SubOptionWriter};
 use std::net::{Ipv4Addr, SocketAddrV4, UdpSocket};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -23,11 +22,9 @@ pub(super) const REPLY_TIMEOUT: Duration = Duration::from_millis(300);
 const TRIES_MAX: u32 = 8;
 /// The time for which the socket is read before the timeouts are checked.
 const LISTEN: Duration = Duration::from_millis(5);
-const HTYPE_ETHERNET: u8 = 1;
 /// The part of an xid that numbers the client.
 const CLIENT_BITS: u32 = 16;
-/// The length of the buffer in octets. Every answer is shorter.
-pub(super) const DATAGRAM_LEN: usize = 1500;
+const LEASE_QUERY: u8 = 10;
 
 /// The clients' access to the servers.
 enum Access {
@@ -293,48 +290,27 @@ impl DemoClients {
         let client = &mut self.clients[number];
         client.sent = Instant::now();
         client.tries += 1;
-        let client = client.clone();
-        let mut header = Header::new(Op::BootRequest);
         // There are at most 50,000 clients, so the number fits.
-        header.xid = self.rounds << CLIENT_BITS | number as u32;
-        header.secs = u16::try_from(client.began.elapsed().as_secs()).unwrap_or(u16::MAX);
-        match self.access {
-            Access::RelayAgent(giaddr, _) => (header.hops, header.giaddr) = (1, giaddr),
-            // One socket receives for all clients.
-            Access::Link(_) => header.flags = BROADCAST,
-        }
-        let [.., high, low] = header.xid.to_be_bytes();
+        let xid = self.rounds << CLIENT_BITS | number as u32;
+        let [.., high, low] = xid.to_be_bytes();
         let hardware = [2, 0, 0, 0, high, low];
-        header.set_chaddr(HTYPE_ETHERNET, &hardware);
-        let (message_type, address) = match client.step {
-            Step::Request { offered } => (REQUEST, Some(offered)),
-            Step::Renew => (REQUEST, None),
-            _ => (DISCOVER, None),
+        let lease = |address| Lease4 { address, server: client.server };
+        let action = match (client.step, client.lease) {
+            (Step::Request { offered }, _) => Action::Request(lease(offered)),
+            (Step::Renew, Some(address)) => Action::Renew(lease(address)),
+            _ => Action::Discover,
         };
-        if client.step == Step::Renew {
-            header.ciaddr = client.lease.unwrap_or(Ipv4Addr::UNSPECIFIED);
-        }
-        let mut buffer = Vec::new();
-        let mut writer = MessageWriter::new(&mut buffer, DATAGRAM_LEN);
-        writer.header(&header);
-        put(&mut writer, OptionCode::DHCP_MESSAGE_TYPE, &[message_type])?;
-        if let Some(address) = address {
-            put(&mut writer, OptionCode::REQUESTED_IP_ADDRESS, &address.octets())?;
-            put(&mut writer, OptionCode::SERVER_IDENTIFIER, &client.server.octets())?;
-        }
-        put(&mut writer, OptionCode::PARAMETER_REQUEST_LIST, &[1, 3, 6, 51, 54, 58, 59])?;
-        let socket = match &self.access {
-            Access::Link(link) => return link.send(hardware, writer.finish().octets),
-            Access::RelayAgent(_, socket) => socket,
+        let message =
+            Message4 { action, xid, elapsed: client.began.elapsed(), hardware, options: &[] };
+        let (giaddr, socket) = match &self.access {
+            Access::Link(link) => return link.send(hardware, &message.encode(None)?),
+            Access::RelayAgent(giaddr, socket) => (*giaddr, socket),
         };
-        let information = relay_information(number);
-        writer
-            .relay_agent_information(&information)
-            .context("option 82 does not fit in the message")?;
-        let octets = writer.finish().octets;
+        let (circuit_id, remote_id) = (&format!("port-{}", number % 48), &remote_id(number));
+        let octets = message.encode(Some(&Relay4 { giaddr, circuit_id, remote_id }))?;
         for server in &self.servers {
             // A server that was killed refuses the datagram. The other one receives it.
-            let _ = socket.send_to(octets, server);
+            let _ = socket.send_to(&octets, server);
         }
         Ok(())
     }
@@ -377,28 +353,6 @@ fn await_answer(socket: &UdpSocket, xid: u32) -> Option<QueriedLease> {
     None
 }
 
-/// RFC 2131 figure 2.
-const BROADCAST: u16 = 0x8000;
-const DISCOVER: u8 = 1;
-const REQUEST: u8 = 3;
-const LEASE_QUERY: u8 = 10;
-/// RFC 8357 §4.1.
-const SOURCE_PORT: SubOptionCode = SubOptionCode(19);
-
-fn put(writer: &mut MessageWriter<'_>, code: OptionCode, value: &[u8]) -> Result<()> {
-    writer.option(code, value).with_context(|| format!("option {code} does not fit in the message"))
-}
-
 pub(super) fn remote_id(number: usize) -> String {
     format!("modem-{number}")
-}
-
-fn relay_information(number: usize) -> Vec<u8> {
-    let mut information = Vec::new();
-    let mut writer = SubOptionWriter::new(&mut information);
-    // All of them have at most 255 octets.
-    writer.put(SubOptionCode(1), format!("port-{}", number % 48).as_bytes());
-    writer.put(SubOptionCode(2), remote_id(number).as_bytes());
-    writer.put(SOURCE_PORT, &[]);
-    information
 }

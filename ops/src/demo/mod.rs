@@ -5,12 +5,16 @@
 //! is replaced by a new one. For other users, they are behind a relay agent on loopback. The
 //! servers are not special: they run this program's `serve`, and are configured through the admin
 //! API. If the machine has IPv6, each client also gets an IPv6 address and a delegated prefix.
+//! Afterward, [`traffic`] keeps the servers busy until the demo stops.
 
 mod clients;
 mod concentrator;
 mod link;
 mod members;
+mod message4;
+mod message6;
 mod routers;
+mod traffic;
 
 use crate::client::{AdminClient, AdminTarget};
 use anyhow::{Context, Result, bail, ensure};
@@ -25,10 +29,11 @@ use replication_ledger::Role;
 use routers::DemoRouters;
 use server_wire::v6::MessageType;
 use std::io::{IsTerminal, Write};
-use std::net::{Ipv4Addr, SocketAddrV4};
+use std::net::{Ipv4Addr, SocketAddrV4, SocketAddrV6};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
+use traffic::Traffic;
 
 /// The time that all clients have to get an address.
 const ROUND_DEADLINE: Duration = Duration::from_secs(60);
@@ -144,13 +149,37 @@ pub(crate) fn run(plan: &Plan) -> Result<()> {
         kill_leader(&mut members, &mut clients, plan, &stop)?;
         routers.map_or(Ok(()), |routers| renew_routers(routers, &stop))?;
     }
+    let mut traffic = start_traffic(&servers, servers6, plan)?;
     show_where(&mut members, concentrator.as_ref(), plan);
     let over = || plan.exit_after.is_some_and(|after| began.elapsed() >= after);
     while !stop.load(Ordering::Relaxed) && !over() {
-        std::thread::sleep(POLL);
+        traffic.tick(Instant::now())?;
+        std::thread::sleep(traffic::TICK);
     }
     println!("stopping    all cluster members");
     Ok(())
+}
+
+fn start_traffic(
+    servers: &[SocketAddrV4],
+    servers6: Option<[SocketAddrV6; 2]>,
+    plan: &Plan,
+) -> Result<Traffic> {
+    let mut traffic = Traffic::new(servers, plan.kill_leader, Instant::now())?;
+    if let Some(Err(error)) = servers6.map(|servers| traffic.add_ipv6(&servers)) {
+        println!("skipped     continuous DHCPv6 traffic: {error:#}");
+    }
+    println!("traffic     {}", traffic.summary());
+    Ok(traffic)
+}
+
+/// Returns the cluster's `network.toml`.
+fn network(has_ipv6: bool) -> String {
+    let mut parts = vec![NETWORK, traffic::NETWORK];
+    if has_ipv6 {
+        parts.extend([NETWORK6, traffic::NETWORK6]);
+    }
+    parts.join("\n")
 }
 
 /// Shows which hosts are permitted by the concentrator, and that a new one without any table
@@ -298,11 +327,9 @@ fn form_cluster(members: &mut Members, stop: &AtomicBool) -> Result<()> {
         "cluster     {} was created with two servers and a witness",
         cluster.cluster.unwrap_or_default()
     );
-    let (more, also) = match members.processes[0].dhcp6 {
-        Some(_) => (NETWORK6, " and 2001:db8:77::/64"),
-        None => ("", ""),
-    };
-    let outcome: ConfigOutcome = apis[0].put_toml(CONFIG_PATH, &[NETWORK, more].concat())?;
+    let has_ipv6 = members.processes[0].dhcp6.is_some();
+    let also = if has_ipv6 { " and 2001:db8:77::/64" } else { "" };
+    let outcome: ConfigOutcome = apis[0].put_toml(CONFIG_PATH, &network(has_ipv6))?;
     println!("network     10.77.0.0/16{also} configured (revision {})", outcome.revision);
     members.processes.iter_mut().try_for_each(|process| process.await_ready(stop))
 }

@@ -2,13 +2,14 @@
 //!
 //! They have the hardware addresses of the DHCPv4 clients, and take the same way to the servers.
 
-use super::clients::{DATAGRAM_LEN, REPLY_TIMEOUT, WAITING_MAX, remote_id};
+use super::clients::{REPLY_TIMEOUT, WAITING_MAX, remote_id};
+use super::message4::DATAGRAM_LEN;
+use super::message6::{Message6, Relay6, valid_leases};
 use anyhow::{Context, Result, ensure};
 use replication_ledger::Prefix6;
 use server_link::frame6;
 use server_wire::v6::{
-    ALL_AGENTS_AND_SERVERS, Ia, IaLease, IaType, MessageType, OptionCode, PORT_CLIENT, PORT_SERVER,
-    Packet, RelayHeader, Writer,
+    ALL_AGENTS_AND_SERVERS, IaType, MessageType, PORT_CLIENT, PORT_SERVER, Packet,
 };
 use std::collections::BTreeSet;
 use std::net::{Ipv6Addr, SocketAddrV6, UdpSocket};
@@ -23,9 +24,6 @@ pub(super) const LINK_ADDRESS: Ipv6Addr = Ipv6Addr::new(0x2001, 0xdb8, 0x77, 0, 
 const ETHERNET_ALL_AGENTS: [u8; 6] = [0x33, 0x33, 0, 1, 0, 2];
 const ETHERTYPE_IPV6: [u8; 2] = [0x86, 0xdd];
 const ETHERNET_HEADER_LEN: usize = 14;
-/// The type of a DUID-LL, and the hardware type of Ethernet.
-const DUID_LL: [u8; 2] = [0, 3];
-const ETHERNET: [u8; 2] = [0, 1];
 
 /// All routers.
 pub(super) struct DemoRouters {
@@ -114,9 +112,7 @@ impl DemoRouters {
         let message = Packet::decode(datagram).ok()?.message;
         self.server_id = message.server_id?.to_vec();
         let [asked, number @ ..] = message.transaction_id;
-        let leases = message.ias().flat_map(Ia::leases).filter(|lease| lease.valid_seconds > 0);
-        let leases: Vec<_> =
-            leases.map(|lease| Prefix6::new(lease.address, lease.length)).collect();
+        let leases = valid_leases(&message);
         (asked == answered.0 && leases.len() == IaType::ALL.len())
             .then(|| (u16::from_be_bytes(number).into(), leases))
     }
@@ -125,26 +121,24 @@ impl DemoRouters {
         // There are at most 50,000 routers.
         let [high, low] = (number as u16).to_be_bytes();
         let hardware = [2, 0, 0, 0, high, low];
-        let link_local = Ipv6Addr::new(0xfe80, 0, 0, 0, 0, 0xff, 0xfe00, number as u16);
-        let centiseconds = u16::try_from(began.elapsed().as_millis() / 10).unwrap_or(u16::MAX);
-        let mut message = Vec::new();
-        Writer::append(&mut message, |writer| {
-            writer.header(message_type, [message_type.0, high, low]);
-            writer.option(OptionCode::CLIENT_ID, &[&DUID_LL[..], &ETHERNET, &hardware].concat());
-            writer.option(OptionCode::ELAPSED_TIME, &centiseconds.to_be_bytes());
-            if message_type != MessageType::SOLICIT {
-                writer.option(OptionCode::SERVER_ID, &self.server_id);
-            }
-            write_ias(writer, &self.leases[number]);
-        })?;
+        let message = Message6 {
+            message_type,
+            transaction_id: [message_type.0, high, low],
+            elapsed: began.elapsed(),
+            hardware,
+            hostname: None,
+            server_id: &self.server_id,
+            ia_types: &IaType::ALL,
+            leases: &self.leases[number],
+        };
         let Some(servers) = &self.servers else {
             let mut frame = [&ETHERNET_ALL_AGENTS[..], &hardware, &ETHERTYPE_IPV6].concat();
             let to = SocketAddrV6::new(ALL_AGENTS_AND_SERVERS, PORT_SERVER, 0, 0);
             frame6::write(
                 &mut frame,
-                SocketAddrV6::new(link_local, PORT_CLIENT, 0, 0),
+                SocketAddrV6::new(message.link_local(), PORT_CLIENT, 0, 0),
                 to,
-                &message,
+                &message.encode()?,
             );
             return self
                 .socket
@@ -152,33 +146,13 @@ impl DemoRouters {
                 .map(drop)
                 .context("the simulated routers lost their network connection");
         };
-        let mut forward = Vec::new();
-        Writer::append(&mut forward, |writer| {
-            writer.relay_header(&RelayHeader {
-                message_type: MessageType::RELAY_FORWARD,
-                hop_count: 0,
-                link_address: LINK_ADDRESS,
-                peer_address: link_local,
-            });
-            writer.option(OptionCode::REMOTE_ID, &[&[0; 4], remote_id(number).as_bytes()].concat());
-            writer
-                .option(OptionCode::CLIENT_LINKLAYER_ADDRESS, &[&ETHERNET[..], &hardware].concat());
-            writer.option(OptionCode::RELAY_SOURCE_PORT, &[0, 0]);
-            writer.option(OptionCode::RELAY_MESSAGE, &message);
+        let forward = message.encode_relayed(&Relay6 {
+            link_address: LINK_ADDRESS,
+            interface_id: None,
+            remote_id: &remote_id(number),
         })?;
         // A server that was killed refuses the datagram. The other one receives it.
         servers.iter().for_each(|server| drop(self.socket.send_to(&forward, server)));
         Ok(())
-    }
-}
-
-fn write_ias(writer: &mut Writer<'_>, held: &[Prefix6]) {
-    for ia_type in IaType::ALL {
-        let leases = held.iter().map(|held| match held.is_address() {
-            true => IaLease::address(held.address),
-            false => IaLease::prefix(held.address, held.len),
-        });
-        let leases = leases.filter(|lease| lease.ia_type == ia_type);
-        writer.ia(ia_type, 1, 0, 0, |ia| leases.for_each(|lease| ia.lease(&lease)));
     }
 }
