@@ -54,7 +54,7 @@ pub struct HostEntry {
     pub boot: HostBoot,
     /// DHCP options, keyed by name, in the same format as in network.toml.
     #[serde(skip_serializing_if = "Map::is_empty")]
-    #[schema(value_type = Object)]
+    #[schema(value_type = BTreeMap<String, Value>)]
     pub options: Map<String, Value>,
     /// Classes that the host is assigned to, regardless of their `match` expressions.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
@@ -103,7 +103,7 @@ pub struct HostEntry6 {
     pub prefix: Vec<String>,
     /// DHCPv6 options, keyed by name, in the same format as `[options6]` in network.toml.
     #[serde(skip_serializing_if = "Map::is_empty")]
-    #[schema(value_type = Object)]
+    #[schema(value_type = BTreeMap<String, Value>)]
     pub options: Map<String, Value>,
 }
 

@@ -60,31 +60,31 @@ pub struct SubnetEntry {
     pub allocation: Option<String>,
     /// DHCP options, keyed by name, such as `{"routers": ["10.30.0.1"]}`.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
-    #[schema(value_type = Object)]
+    #[schema(value_type = BTreeMap<String, Value>)]
     pub options: Keys,
     /// Lease times, as in the `[lease]` section of network.toml, such as `{"default": "12h"}`.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
-    #[schema(value_type = Object)]
+    #[schema(value_type = BTreeMap<String, Value>)]
     pub lease: Keys,
     /// Settings that control how the server handles clients in this subnet. The keys are the same
     /// as in the `[clients]` section of network.toml.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
-    #[schema(value_type = Object)]
+    #[schema(value_type = BTreeMap<String, Value>)]
     pub clients: Keys,
     /// Network boot settings, as in the `[boot]` section of network.toml.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
-    #[schema(value_type = Object)]
+    #[schema(value_type = BTreeMap<String, Value>)]
     pub boot: Keys,
     /// Address pools with pool-specific settings (`[[subnet.pool]]` in network.toml).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pool: Vec<PoolEntry>,
     /// The subnet's conditional settings (`[[subnet.when]]` in network.toml).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schema(value_type = Vec<Object>)]
+    #[schema(value_type = Vec<BTreeMap<String, Value>>)]
     pub when: Vec<Keys>,
     /// Reservations defined in the subnet (`[[subnet.reservation]]` in network.toml).
     #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "reservations")]
-    #[schema(value_type = Vec<Object>)]
+    #[schema(value_type = Vec<BTreeMap<String, Value>>)]
     pub reservation: Vec<Keys>,
     /// The version of this definition, used to detect concurrent changes. An update that
     /// includes this field is rejected if the value differs from the stored version.
@@ -111,19 +111,19 @@ pub struct PoolEntry {
     pub allocation: Option<String>,
     /// DHCP options, keyed by name.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
-    #[schema(value_type = Object)]
+    #[schema(value_type = BTreeMap<String, Value>)]
     pub options: Keys,
     /// Lease times: `default`, `min` and `max`, as in the `[lease]` section of network.toml.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
-    #[schema(value_type = Object)]
+    #[schema(value_type = BTreeMap<String, Value>)]
     pub lease: Keys,
     /// Network boot settings, as in the `[boot]` section of network.toml.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
-    #[schema(value_type = Object)]
+    #[schema(value_type = BTreeMap<String, Value>)]
     pub boot: Keys,
     /// The pool's conditional settings (`[[subnet.pool.when]]` in network.toml).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schema(value_type = Vec<Object>)]
+    #[schema(value_type = Vec<BTreeMap<String, Value>>)]
     pub when: Vec<Keys>,
 }
 
@@ -143,11 +143,11 @@ pub struct ClassEntry {
     pub family: Option<String>,
     /// DHCPv6 options, keyed by name.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
-    #[schema(value_type = Object)]
+    #[schema(value_type = BTreeMap<String, Value>)]
     pub options6: Keys,
     /// DHCPv6 lifetimes: `preferred` and `valid`, as in the `[lease6]` section of network.toml.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
-    #[schema(value_type = Object)]
+    #[schema(value_type = BTreeMap<String, Value>)]
     pub lease6: Keys,
     /// If true, requests from clients in this class are ignored.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -175,15 +175,15 @@ pub struct ClassEntry {
     pub prefixes_per_line: Option<u16>,
     /// DHCP options, keyed by name.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
-    #[schema(value_type = Object)]
+    #[schema(value_type = BTreeMap<String, Value>)]
     pub options: Keys,
     /// Lease times: `default`, `min` and `max`, as in the `[lease]` section of network.toml.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
-    #[schema(value_type = Object)]
+    #[schema(value_type = BTreeMap<String, Value>)]
     pub lease: Keys,
     /// Network boot settings, as in the `[boot]` section of network.toml.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
-    #[schema(value_type = Object)]
+    #[schema(value_type = BTreeMap<String, Value>)]
     pub boot: Keys,
     /// The version of this definition, used to detect concurrent changes. An update that
     /// includes this field is rejected if the value differs from the stored version.

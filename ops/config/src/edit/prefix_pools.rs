@@ -41,15 +41,15 @@ pub struct PrefixPoolEntry {
     pub labels: Vec<String>,
     /// DHCPv6 options, keyed by name.
     #[serde(default, skip_serializing_if = "Keys::is_empty")]
-    #[schema(value_type = Object)]
+    #[schema(value_type = BTreeMap<String, Value>)]
     pub options: Keys,
     /// Prefix lifetimes: `preferred` and `valid`, as in the `[lease6]` section of network.toml.
     #[serde(default, skip_serializing_if = "Keys::is_empty")]
-    #[schema(value_type = Object)]
+    #[schema(value_type = BTreeMap<String, Value>)]
     pub lease: Keys,
     /// The pool's conditional settings (`[[prefix_pool.when]]` in network.toml).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schema(value_type = Vec<Object>)]
+    #[schema(value_type = Vec<BTreeMap<String, Value>>)]
     pub when: Vec<Keys>,
     /// The version of this definition, used to detect concurrent changes. An update that
     /// includes this field is rejected if the value differs from the stored version.
