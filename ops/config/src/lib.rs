@@ -39,6 +39,7 @@ pub use member::{
 pub use member_overrides::MemberOverrides;
 pub use network::hooks::event_kind;
 pub use network::option_names::{OptionName, option_names};
+pub use network::v6::option_names::option_names6;
 pub use network::v6::reservations::obstacle as reservation_obstacle6;
 pub use network::vpns::{UnknownVpn, number_of_vpn, vpn_address, vpn_of_number, vpn_text};
 pub use network::{RefusedReservations, network, network_with_warnings, reservation_problems};

@@ -14,7 +14,7 @@ pub struct OptionName {
     /// The option name, used as the key in `options`.
     pub name: String,
     /// The option code.
-    pub code: u8,
+    pub code: u16,
     /// The JSON type of the option value, or of each item if the value is a list: `string`,
     /// `number` or `boolean`.
     pub item_type: String,
@@ -30,14 +30,23 @@ pub fn option_names(source: &str) -> Vec<OptionName> {
     let standard = standard
         .filter(|known| instead_of(known.code).is_none() && !known.code.is_private_for_clients())
         .filter_map(|known| describe(known.name, known.code.0, known.format));
-    let mut names: Vec<OptionName> = standard.collect();
+    with_defined(standard.collect(), source, |root| {
+        let definitions = Definitions::read(root);
+        definitions.options().filter_map(|own| describe(&own.name, own.code, own.format)).collect()
+    })
+}
+
+/// Adds the options that `read` finds in network.toml, and sorts the result by name.
+pub(super) fn with_defined(
+    mut names: Vec<OptionName>,
+    source: &str,
+    read: impl FnOnce(&mut Section<'_>) -> Vec<OptionName>,
+) -> Vec<OptionName> {
     // Most files define none, and a large one takes long to parse.
     if source.contains("definition") {
         let problems = Problems::new(source);
         if let Some(table) = parse(source, &problems) {
-            let definitions = Definitions::read(&mut Section::root(&table, &problems));
-            let own = definitions.options();
-            names.extend(own.filter_map(|own| describe(&own.name, own.code, own.format)));
+            names.extend(read(&mut Section::root(&table, &problems)));
         }
     }
     names.sort_by(|one, other| one.name.cmp(&other.name));
@@ -68,7 +77,7 @@ fn describe(name: &str, code: u8, format: Format) -> Option<OptionName> {
         _ => return None,
     };
     let (name, item_type, example) = (name.to_owned(), item_type.to_owned(), example.to_owned());
-    Some(OptionName { name, code, item_type, is_list, example })
+    Some(OptionName { name, code: code.into(), item_type, is_list, example })
 }
 
 #[cfg(test)]
@@ -76,25 +85,32 @@ mod tests {
     use super::*;
     use crate::HostEntry;
     use replication_ledger::{LedgerView, ReferenceTable};
-    use serde_json::Value;
+    use serde_json::{Value, json};
 
     #[test]
     fn every_example_is_a_value_of_its_option() {
         let names = option_names("");
         assert!(names.len() > 100 && names.iter().all(|option| option.code != 51));
         let table = ReferenceTable::default();
-        for OptionName { name, item_type, is_list, example, .. } in names {
-            let item = |text: &str| match item_type.as_str() {
-                "string" => Value::from(text),
-                _ => text.parse().expect("a number or a boolean"),
-            };
-            let value =
-                if is_list { example.split(", ").map(item).collect() } else { item(&example) };
-            let (mac, options) = (vec!["02:00:00:00:00:01".to_owned()], [(name, value)]);
-            let entry =
-                HostEntry { mac, options: options.into_iter().collect(), ..Default::default() };
+        let mac = "02:00:00:00:00:01";
+        let hosts = names.iter().map(|it| json!({ "mac": mac, "options": example(it) }));
+        let names6 = crate::option_names6("");
+        assert!(names6.iter().any(|option| option.name == "dns-servers"));
+        let hosts6 =
+            names6.iter().map(|it| json!({ "mac": mac, "ipv6": { "options": example(it) } }));
+        for host in hosts.chain(hosts6) {
+            let entry: HostEntry = serde_json::from_value(host).expect("a host");
             assert_eq!(crate::host(&entry, table.globals()).err(), None);
         }
+    }
+
+    fn example(OptionName { name, item_type, is_list, example, .. }: &OptionName) -> Value {
+        let item = |text: &str| match item_type.as_str() {
+            "string" => Value::from(text),
+            _ => text.parse().expect("a number or a boolean"),
+        };
+        let value = if *is_list { example.split(", ").map(item).collect() } else { item(example) };
+        json!({ name: value })
     }
 
     #[test]

@@ -44,6 +44,12 @@ impl Definitions6 {
         standard.map(|known| (known.code, known.format)).or_else(|| self.own(None, name))
     }
 
+    /// Returns the options that the file defines, without vendor sub-options.
+    pub(super) fn options(&self) -> impl Iterator<Item = (&str, OptionCode, Format)> {
+        let options = self.0.iter().filter(|((enterprise, _), _)| enterprise.is_none());
+        options.map(|((_, name), (code, format))| (name.as_str(), *code, *format))
+    }
+
     pub(super) fn own(&self, enterprise: Option<u32>, name: &str) -> Option<(OptionCode, Format)> {
         self.0.get(&(enterprise, name.to_owned())).copied()
     }

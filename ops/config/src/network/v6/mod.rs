@@ -6,6 +6,7 @@ mod conditionals;
 pub(crate) mod definitions;
 pub(super) mod layer;
 pub(crate) mod lifetimes;
+pub(crate) mod option_names;
 pub(crate) mod options;
 mod pools;
 mod prefix_pools;
