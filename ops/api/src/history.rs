@@ -20,6 +20,10 @@ pub struct History {
     /// The start of the period for which the lease history is complete, as a Unix timestamp. Leases
     /// that ended before this time may be missing.
     pub complete_since: u64,
+    /// How far back the records go, as a Unix timestamp: `complete_since` or the time at which the
+    /// cluster was first configured, whichever is later. Null if neither is known.
+    #[serde(default)]
+    pub records_since: Option<u64>,
 }
 
 /// A period during which an IPv4 address was leased to one client.

@@ -13,9 +13,10 @@ const PAGE_LEN: usize = 5000;
 pub(super) struct Page<T> {
     pub(super) items: Vec<T>,
     pub(super) next: Option<String>,
-    /// Only the history has this.
+    /// Only the history has this field and the next.
     #[serde(default)]
     pub(super) complete_since: u64,
+    pub(super) records_since: Option<u64>,
 }
 
 /// Returns `&key=value` for each parameter that is given.

@@ -77,19 +77,19 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     if let (Some(at), OutputFormat::Table) = (arguments.at, arguments.output.output) {
         eprintln!("Leases at {at}:");
     }
-    let (complete_since, mut found6) = (Cell::new(0), 0);
+    let (extent, mut found6) = (Cell::new((0, None)), 0);
     family.list(
         arguments.output.output,
         |out| {
             pages::for_each::<HeldLease>(&api, HISTORY_PATH, &query, |page| {
-                complete_since.set(page.complete_since);
+                extent.set((page.complete_since, page.records_since));
                 out.page(&page.items)
             })
         },
         |out| {
             pages::for_each::<HeldLease6>(&api, HISTORY6_PATH, &query, |page| {
                 found6 += page.items.len();
-                complete_since.set(page.complete_since);
+                extent.set((page.complete_since, page.records_since));
                 out.page(&page.items)
             })
         },
@@ -100,11 +100,17 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     if let Some(address) = ip.and_then(|ip| ip.parse().ok()).filter(|_| found6 == 0) {
         note_if_outside_pools(&api, address);
     }
-    let complete_since = complete_since.get();
-    let since = Timestamp::from_second(complete_since as i64).unwrap_or_default();
-    let is_complete = complete_since == 0 || arguments.at.is_some_and(|at| at >= since);
-    if !is_complete && arguments.output.output == OutputFormat::Table {
-        eprintln!("This member's history covers only leases that ended after {since}.");
+    let (complete_since, records_since) = extent.get();
+    let time = |seconds: u64| Timestamp::from_second(seconds as i64).unwrap_or_default();
+    let since = time(records_since.unwrap_or(complete_since));
+    match arguments.at {
+        Some(at) if at < since => {
+            eprintln!("Note: there are no records of leases that ended before {since}.");
+        }
+        None if complete_since > 0 && arguments.output.output == OutputFormat::Table => {
+            eprintln!("This member's history covers only leases that ended after {since}.");
+        }
+        _ => {}
     }
     Ok(())
 }

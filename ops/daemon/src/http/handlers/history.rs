@@ -106,6 +106,7 @@ struct Page {
     holdings: Vec<Holding>,
     next: Option<String>,
     complete_since: u64,
+    records_since: Option<u64>,
 }
 
 /// The start of a page. The holdings are in the order of the days on which they ended.
@@ -153,11 +154,11 @@ async fn list(
     let HistoryQuery { at, after, limit, .. } = query;
     let search = Search { family: HistoryFamily::Ipv4, key, at, after, limit };
     blocking(move || {
-        let Page { holdings, next, complete_since } = find(&api.backend, search)?;
+        let Page { holdings, next, complete_since, records_since } = find(&api.backend, search)?;
         let items = api.backend.read(|view| {
             holdings.iter().map(|it| HeldLease::from_holding(it, view.globals())).collect()
         });
-        Ok(Json(History { items, next, complete_since }))
+        Ok(Json(History { items, next, complete_since, records_since }))
     })
     .await
 }
@@ -175,11 +176,11 @@ async fn list6(
     let History6Query { at, after, limit, .. } = query;
     let search = Search { family: HistoryFamily::Ipv6, key, at, after, limit };
     blocking(move || {
-        let Page { holdings, next, complete_since } = find(&api.backend, search)?;
+        let Page { holdings, next, complete_since, records_since } = find(&api.backend, search)?;
         let items = api.backend.read(|view| {
             holdings.iter().filter_map(|it| HeldLease6::from_holding(it, view.globals())).collect()
         });
-        Ok(Json(History6 { items, next, complete_since }))
+        Ok(Json(History6 { items, next, complete_since, records_since }))
     })
     .await
 }
@@ -263,7 +264,14 @@ fn find(
         |holding: &Holding| at.is_none_or(|at| holding.begin <= at.plus_millis(CLOCK_ERROR_MILLIS));
     let holdings = holdings.into_iter().skip(cursor.shown).filter(begins_before).collect();
     let next = next.map(|HistoryCursor { day, shown }| format!("{day}-{shown}"));
-    Ok(Page { holdings, next, complete_since: complete_since.seconds() })
+    let complete_since = complete_since.seconds();
+    let records_since = first_configured(backend)?.max(Some(complete_since)).filter(|at| *at > 0);
+    Ok(Page { holdings, next, complete_since, records_since })
+}
+
+/// Returns the time of revision 1, if it is still stored. No lease was granted before it.
+fn first_configured(backend: &RunningMember) -> Result<Option<u64>, ApiError> {
+    Ok(backend.config_changes(2, 1)?.first().map(|(_, change)| change.at_seconds))
 }
 
 /// Returns the bindings of both families that have this key now. Names have no index.

@@ -57,3 +57,12 @@ fn holders_are_listed_page_by_page_and_found_by_what_is_shown() {
     let (status, body) = called.get("/v1/history?remote_id=r1&after=x");
     assert_eq!(status, 400, "{body}");
 }
+
+#[test]
+fn records_begin_with_the_first_configuration() {
+    let called = Called::configured();
+    let configured = called.member.running.read(|view| view.globals().settings.change.at_seconds);
+    for path in ["/v1/history?ip=10.0.0.11&at=5", "/v1/history6?ip=2001:db8::1&at=5"] {
+        assert_eq!(search::page(&called, path)["records_since"], configured, "{path}");
+    }
+}

@@ -45,14 +45,14 @@ fn site() -> Called {
     called
 }
 
-fn page(called: &Called, path: &str) -> Value {
+pub(super) fn page(called: &Called, path: &str) -> Value {
     let (status, body) = called.get(path);
     assert_eq!(status, 200, "{path}: {body}");
     serde_json::from_str(&body).expect("it is JSON")
 }
 
 /// Returns one field of all rows, read in pages of two.
-fn column(called: &Called, path: &str, field: &str) -> String {
+pub(super) fn column(called: &Called, path: &str, field: &str) -> String {
     let (mut found, mut after) = (Vec::new(), String::new());
     loop {
         let page = page(called, &format!("{path}&limit=2{after}"));
