@@ -47,6 +47,6 @@ pub use log::store as log_store;
 pub use log::store::{
     DurableListener, JournalBounds, JournalWrite, LogBounds, LogStore, OnDurable, RocksLogStore,
 };
-pub use table::{IndexKey, Table};
+pub use table::{ActiveCounts, IndexKey, Table};
 pub use testing::faults;
 pub use testing::memory;

@@ -74,12 +74,29 @@ pub struct Table {
     information_buffer: Vec<u8>,
     /// Number of active promises in each class.
     in_classes: BTreeMap<ClassNumber, u64>,
+    active: ActiveCounts,
     names: NameTable,
     hosts: HostTable,
     unsaved: UnsavedRecords,
 }
 
+/// The number of active leases of each kind.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct ActiveCounts {
+    /// IPv4 addresses.
+    pub ipv4: u64,
+    /// IPv6 addresses.
+    pub ipv6: u64,
+    /// Delegated prefixes.
+    pub prefixes: u64,
+}
+
 impl Table {
+    /// Returns the number of active leases, without reading any record.
+    pub fn active_counts(&self) -> ActiveCounts {
+        self.active
+    }
+
     /// Returns the number of records.
     pub fn bindings_len(&self) -> usize {
         self.slab.len()
@@ -196,7 +213,7 @@ impl Table {
     /// Changes a record, and updates all indexes except those by client and hardware address.
     fn change<R>(&mut self, slot: u32, change: impl FnOnce(&mut Binding) -> R) -> R {
         self.keep(slot);
-        self.count_in_classes(slot, -1);
+        self.count_active(slot, -1);
         self.move_to_set(slot, TimerSet::None);
         let duid = self.duid_entry(&self.slot(slot).binding);
         let mut buffer = std::mem::take(&mut self.information_buffer);
@@ -225,20 +242,26 @@ impl Table {
         let now = self.globals.log_time.at;
         let binding = &self.slot(slot).binding;
         let (address, is_taken) = (binding.address, binding.state != BindingState::Free);
-        self.count_in_classes(slot, 1);
+        self.count_active(slot, 1);
         self.list_changed(slot);
         self.pages.set_taken(address, is_taken);
         self.reschedule(slot, now);
     }
 
-    /// Adds `change` to the counts of a record's classes if the record is an active promise. It is
+    /// Adds `change` to the counts of a record's kind and classes if it is an active lease. It is
     /// -1 before a change of the record and 1 after it.
-    fn count_in_classes(&mut self, slot: u32, change: i64) {
-        let Table { slab, in_classes, .. } = self;
+    fn count_active(&mut self, slot: u32, change: i64) {
+        let Table { slab, in_classes, active, .. } = self;
         let binding = &slab.get(slot).binding;
         if binding.state != BindingState::Active {
             return;
         }
+        let of_kind = match binding.ipv6() {
+            None => &mut active.ipv4,
+            Some(lease) if lease.prefix.is_address() => &mut active.ipv6,
+            Some(_) => &mut active.prefixes,
+        };
+        *of_kind = of_kind.saturating_add_signed(change);
         for class in binding.classes.numbers() {
             let count = in_classes.entry(*class).or_default();
             *count = count.saturating_add_signed(change);

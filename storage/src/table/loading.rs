@@ -53,7 +53,7 @@ impl Table {
         let slot = self.new_slot(binding);
         self.slab.get_mut(slot).save_state = SaveState::LOADED;
         self.index_duid(slot, None);
-        self.count_in_classes(slot, 1);
+        self.count_active(slot, 1);
         self.pages.set_taken(address, is_taken);
         self.reschedule(slot, self.globals.log_time.at);
     }

@@ -64,6 +64,8 @@ proptest! {
                 table = Table::from_image(Globals::default(), bindings).expect("a thread");
             }
             assert_eq!(answers(&table, &new), answers(&model, &new));
+            let active = model.bindings_from(LeaseKey::FIRST).filter(|it| it.state == BindingState::Active);
+            assert_eq!(table.active_counts(), ActiveCounts { ipv4: 0, ipv6: active.count() as u64, prefixes: 0 });
             assert_eq!(table.bindings_of_hardware(&HardwareAddress::default()).count(), 0);
         }
     }
