@@ -60,6 +60,7 @@ pub fn describe() {
 pub fn describe6() {
     describe_counter!("leasehold_dhcp6_messages_total", "DHCPv6 messages received and sent");
     describe_counter!("leasehold_dhcp6_drops_total", "DHCPv6 messages not answered, by reason");
+    describe_counter!("leasehold_dhcp6_grants_total", "DHCPv6 replies that grant or renew a lease");
     describe_counter!(
         "leasehold_dhcp6_refusals_total",
         "DHCPv6 replies in which the client was refused an address or prefix, by reason"
@@ -150,6 +151,7 @@ pub(crate) struct ThreadCounters<F: Family> {
     received: CountsByLabel<F::MessageType>,
     sent: CountsByLabel<F::MessageType>,
     drops: CountsByLabel<DropReason>,
+    grants: CountsByLabel<()>,
     refusals: CountsByLabel<&'static str>,
     default_limits: CountsByLabel<DefaultLimit>,
     queries: CountsByLabel<(&'static str, &'static str, &'static str)>,
@@ -167,6 +169,7 @@ impl<F: Family> Default for ThreadCounters<F> {
             received,
             sent,
             drops,
+            grants: CountsByLabel::default(),
             refusals,
             default_limits,
             queries,
@@ -210,6 +213,11 @@ impl<F: Family> ThreadCounters<F> {
         self.refused = Some(reply);
     }
 
+    /// Counts a DHCPv6 reply that grants or renews a lease.
+    pub(crate) fn granted_lease(&mut self) {
+        self.grants.add((), 1);
+    }
+
     /// Counts a DHCPv6 reply that denies a lease.
     pub(crate) fn refused_lease(&mut self, reason: &'static str) {
         self.refusals.add(reason, 1);
@@ -241,6 +249,7 @@ impl<F: Family> ThreadCounters<F> {
         self.received.flush(|message_type| messages(message_type, "received"));
         self.sent.flush(|message_type| messages(message_type, "sent"));
         self.drops.flush(|reason| (F::METRICS.drops)(reason.as_str()));
+        self.grants.flush(|()| counter!("leasehold_dhcp6_grants_total"));
         self.refusals.flush(|reason| refusals6(reason));
         self.default_limits.flush(|limit| F::METRICS.refusals_by(limit));
         self.queries.flush(|(dialect, query, result)| {

@@ -94,6 +94,9 @@ pub(crate) fn conclude(
     recent: Option<&mut ClientMessage<V6>>,
     counters: &mut ThreadCounters<Dhcp6>,
 ) {
+    if result.is_ok_and(|summary| summary.has_lease) {
+        counters.granted_lease();
+    }
     match result {
         Ok(Summary { reason: "", .. }) => {}
         Ok(summary) => counters.refused_lease(summary.reason),
