@@ -14,6 +14,7 @@
 pub mod address_map;
 pub mod day;
 pub mod files;
+pub mod latency;
 pub mod links;
 pub mod makers;
 pub mod origin;

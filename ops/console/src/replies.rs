@@ -3,6 +3,7 @@
 //! Prometheus gets the metrics as text, and they cannot be read back. So [`ReplyRecorder`] wraps
 //! the recorder of the metrics. It forwards everything, and counts the values for the console.
 
+use crate::latency::{BOUNDS, Latencies, bucket_of};
 use metrics::{
     Counter, CounterFn, Gauge, Histogram, HistogramFn, Key, KeyName, Metadata, Recorder,
     SharedString, Unit,
@@ -10,7 +11,7 @@ use metrics::{
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// The upper limits of the time intervals, in seconds.
+/// The values to which [`ReplyTotals::reply_seconds`] rounds up. Each is a bucket bound.
 const REPLY_SECONDS: [f64; 14] =
     [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0, 5.0, 10.0];
 
@@ -50,9 +51,14 @@ enum Kind {
 /// The counts since the start of the program.
 #[derive(Debug, Default)]
 pub struct ReplyCounters {
+    ipv4: Arc<FamilyCounters>,
+    ipv6: Arc<FamilyCounters>,
+}
+
+#[derive(Debug, Default)]
+struct FamilyCounters {
     counts: [AtomicU64; 4],
-    /// The number of replies in each time interval. The last one has those that took longer.
-    times: [AtomicU64; REPLY_SECONDS.len() + 1],
+    times: Latencies<AtomicU64>,
 }
 
 /// The counts at one time.
@@ -62,23 +68,44 @@ pub struct ReplyTotals {
     pub served: u64,
     /// Offers.
     pub offered: u64,
-    /// DHCPNAKs.
+    /// DHCPNAKs, or DHCPv6 replies that reject a requested lease.
     pub refused: u64,
     /// Messages without a reply, because there is no address for the client.
     pub unserved: u64,
-    pub(crate) times: [u64; REPLY_SECONDS.len() + 1],
+    /// The latencies of all replies.
+    pub times: Latencies,
 }
 
 impl ReplyCounters {
-    /// Returns the present counts.
+    /// Returns the current DHCPv4 counts.
     pub fn totals(&self) -> ReplyTotals {
+        self.ipv4.totals()
+    }
+
+    /// Returns the current DHCPv6 counts.
+    pub fn totals6(&self) -> ReplyTotals {
+        self.ipv6.totals()
+    }
+
+    /// Returns the counters for a DHCP metric's family, and the rest of the metric's name.
+    fn family_of<'k>(&self, key: &'k Key) -> Option<(Arc<FamilyCounters>, &'k str)> {
+        match key.name().strip_prefix(OURS)?.strip_prefix('_')?.split_once('_')? {
+            ("dhcp", name) => Some((Arc::clone(&self.ipv4), name)),
+            ("dhcp6", name) => Some((Arc::clone(&self.ipv6), name)),
+            _ => None,
+        }
+    }
+}
+
+impl FamilyCounters {
+    fn totals(&self) -> ReplyTotals {
         let count = |kind: Kind| self.counts[kind as usize].load(Ordering::Relaxed);
         ReplyTotals {
             served: count(Kind::Served),
             offered: count(Kind::Offered),
             refused: count(Kind::Refused),
             unserved: count(Kind::Unserved),
-            times: std::array::from_fn(|at| self.times[at].load(Ordering::Relaxed)),
+            times: Latencies(self.times.0.each_ref().map(|count| count.load(Ordering::Relaxed))),
         }
     }
 }
@@ -91,21 +118,17 @@ impl ReplyTotals {
             offered: self.offered.saturating_sub(earlier.offered),
             refused: self.refused.saturating_sub(earlier.refused),
             unserved: self.unserved.saturating_sub(earlier.unserved),
-            times: std::array::from_fn(|at| self.times[at].saturating_sub(earlier.times[at])),
+            times: Latencies(std::array::from_fn(|at| {
+                self.times.0[at].saturating_sub(earlier.times.0[at])
+            })),
         }
     }
 
     /// Returns the time within which 99 of 100 replies were sent, in seconds, rounded up. `None` if
     /// there were no replies.
     pub fn reply_seconds(&self) -> Option<f64> {
-        let all: u64 = self.times.iter().sum();
-        let mut slower = all;
-        let found = self.times.iter().position(|count| {
-            slower -= count;
-            slower * 100 <= all
-        });
-        let longest = REPLY_SECONDS[REPLY_SECONDS.len() - 1];
-        found.filter(|_| all > 0).map(|at| REPLY_SECONDS.get(at).copied().unwrap_or(longest))
+        let (bucket, _) = self.times.locate(99)?;
+        REPLY_SECONDS.into_iter().find(|bound| BOUNDS[bucket] <= *bound)
     }
 }
 
@@ -143,12 +166,10 @@ impl<R: Recorder> Recorder for ReplyRecorder<R> {
 
     fn register_counter(&self, key: &Key, metadata: &Metadata<'_>) -> Counter {
         let counter = self.recorder.register_counter(key, metadata);
-        match kind(key) {
+        let Some((counters, name)) = self.counters.family_of(key) else { return counter };
+        match kind(name, key) {
             None => counter,
-            Some(kind) => {
-                let counters = self.counters();
-                Counter::from_arc(Arc::new(CountedTwice { counter, counters, kind }))
-            }
+            Some(kind) => Counter::from_arc(Arc::new(CountedTwice { counter, counters, kind })),
         }
     }
 
@@ -158,9 +179,8 @@ impl<R: Recorder> Recorder for ReplyRecorder<R> {
 
     fn register_histogram(&self, key: &Key, metadata: &Metadata<'_>) -> Histogram {
         let histogram = self.recorder.register_histogram(key, metadata);
-        match key.name().strip_prefix(OURS) {
-            Some("_dhcp_reply_seconds") => {
-                let counters = self.counters();
+        match self.counters.family_of(key) {
+            Some((counters, "reply_seconds")) => {
                 Histogram::from_arc(Arc::new(TimedTwice { histogram, counters }))
             }
             _ => histogram,
@@ -169,25 +189,26 @@ impl<R: Recorder> Recorder for ReplyRecorder<R> {
 }
 
 /// Returns the kind of message that a counter is for, if the console shows it.
-fn kind(key: &Key) -> Option<Kind> {
+fn kind(name: &str, key: &Key) -> Option<Kind> {
     let label = |name: &str| key.labels().find(|label| label.key() == name).map(|l| l.value());
-    match key.name().strip_prefix(OURS)? {
-        "_dhcp_messages_total" if label("direction") == Some("sent") => match label("type") {
+    let is_unserved = label("reason").is_some_and(|reason| UNSERVED.contains(&reason));
+    match name {
+        "messages_total" if label("direction") == Some("sent") => match label("type") {
             Some("ack" | "bootp") => Some(Kind::Served),
-            Some("offer") => Some(Kind::Offered),
+            Some("offer" | "advertise") => Some(Kind::Offered),
             Some("nak") => Some(Kind::Refused),
             _ => None,
         },
-        "_dhcp_drops_total" => {
-            label("reason").filter(|reason| UNSERVED.contains(reason)).map(|_| Kind::Unserved)
-        }
+        "grants_total" => Some(Kind::Served),
+        "drops_total" | "refusals_total" if is_unserved => Some(Kind::Unserved),
+        "refusals_total" => Some(Kind::Refused),
         _ => None,
     }
 }
 
 struct CountedTwice {
     counter: Counter,
-    counters: Arc<ReplyCounters>,
+    counters: Arc<FamilyCounters>,
     kind: Kind,
 }
 
@@ -205,15 +226,13 @@ impl CounterFn for CountedTwice {
 
 struct TimedTwice {
     histogram: Histogram,
-    counters: Arc<ReplyCounters>,
+    counters: Arc<FamilyCounters>,
 }
 
 impl HistogramFn for TimedTwice {
     fn record(&self, value: f64) {
         self.histogram.record(value);
-        let slot = REPLY_SECONDS.iter().position(|bound| value <= *bound);
-        let slot = slot.unwrap_or(REPLY_SECONDS.len());
-        self.counters.times[slot].fetch_add(1, Ordering::Relaxed);
+        self.counters.times.0[bucket_of(value)].fetch_add(1, Ordering::Relaxed);
     }
 }
 
@@ -240,7 +259,12 @@ mod tests {
             counter!("leasehold_dhcp_drops_total", "reason" => "no_address").increment(9);
             counter!("leasehold_dhcp_drops_total", "reason" => "not_my_bucket").increment(100);
             counter!("leasehold_other_total").increment(100);
+            counter!("leasehold_dhcp6_grants_total").increment(2);
+            counter!("leasehold_dhcp6_refusals_total", "reason" => "not_on_link").increment(6);
+            counter!("leasehold_dhcp6_refusals_total", "reason" => "no_prefix").increment(8);
         });
+        let ReplyTotals { served, refused, unserved, .. } = counters.totals6();
+        assert_eq!((served, refused, unserved), (2, 6, 8));
         let ReplyTotals { served, offered, refused, unserved, .. } = counters.totals();
         assert_eq!((served, offered, refused, unserved), (4, 5, 7, 9));
         let later = ReplyTotals { served: 10, ..counters.totals() };
