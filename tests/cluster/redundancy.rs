@@ -18,6 +18,16 @@ fn coverage(at: &MemberProcess) -> Result<Vec<String>> {
     Ok(listed.lines().skip(1).map(columns).collect())
 }
 
+fn check_uncovered_agent_is_listed_first(at: &MemberProcess) -> Result<()> {
+    let (_, body) = at.get("/v1/cluster/relays?sort=coverage&limit=1")?;
+    let page: serde_json::Value = serde_json::from_str(&body)?;
+    let (counts, agent) = (&page["counts"], &page["items"][0]);
+    assert!(page["total"] == 2 && counts["covered"] == 1 && counts["not_covered"] == 1, "{page}");
+    assert_eq!(agent["subnets"][0]["prefix"], "2001:db8:1::/64");
+    assert!(agent["clients"].as_u64() >= Some(10) && agent["last_seen"]["m2"].is_u64(), "{agent}");
+    Ok(())
+}
+
 #[test]
 fn a_relay_agent_that_reaches_one_server_blocks_its_stop_until_it_is_corrected() -> Result<()> {
     let mut cluster = Cluster::start6(2, false, &format!("{NETWORK}{NETWORK6}"))?;
@@ -36,6 +46,7 @@ fn a_relay_agent_that_reaches_one_server_blocks_its_stop_until_it_is_corrected()
     assert_eq!(v6.serve(10)?, 10);
     let reason = ["Relay agent 2001:db8:1::1 reaches only m1"];
     cannot_stop(&cluster.members[0], &reason)?;
+    check_uncovered_agent_is_listed_first(&cluster.members[0])?;
     refused(&cluster.members[1].command(&["cluster", "drain", "m1"])?, &[reason[0], "--force"])?;
     assert!(cluster.members[0].succeed(&["status", "--check"])?.contains(reason[0]));
     assert_eq!(

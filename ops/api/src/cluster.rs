@@ -85,6 +85,9 @@ pub struct Cluster {
     /// The number of address conflicts (duplicate assignments) since the cluster was created.
     /// `GET /v1/conflicts` lists the most recent conflicts.
     pub conflicts: u64,
+    /// The time of the last successful backup through any member, as a Unix timestamp; null if no
+    /// backup is known.
+    pub last_backup: Option<u64>,
     /// All members of the cluster.
     pub members: Vec<Member>,
     /// The servers that have been removed from the cluster but whose share of the pool addresses
@@ -162,6 +165,12 @@ pub struct Member {
     /// The member's replication lag in log entries; null if the responding member is not the
     /// leader.
     pub lag_entries: Option<u64>,
+    /// The number of log entries that the leader has applied and this member has not. Unlike
+    /// `lag_entries`, every member reports it. Null if the member or the leader is unreachable.
+    pub replication_lag_entries: Option<u64>,
+    /// The number of seconds since the member's process started; null if the member is unreachable
+    /// or runs a release earlier than 0.3.0.
+    pub uptime_seconds: Option<u64>,
     /// The clock skew between this member and the member that handled the API request, in seconds.
     pub clock_skew_seconds: Option<f64>,
     /// The round-trip time to the member, in seconds.

@@ -103,6 +103,9 @@ pub struct ClusterEventPage {
     pub items: Vec<ClusterEvent>,
     /// Always null, because the results are not paginated.
     pub next: Option<String>,
+    /// The time from which the list contains every event about members, as a Unix timestamp; null
+    /// if there are no such events.
+    pub since: Option<u64>,
 }
 
 /// The response to `GET /v1/cluster/consoles`.
@@ -130,6 +133,8 @@ pub struct ClusterEvent {
     /// The details of the event.
     #[serde(flatten)]
     pub event: EventEntry,
+    /// The name of the member that the event refers to, even if it has since been removed.
+    pub member_name: Option<String>,
     /// For `member_lost` events, the time at which the member became reachable again, as a Unix
     /// timestamp; null if it is still unreachable.
     pub until: Option<u64>,

@@ -8,6 +8,8 @@
 //! - The comments of types and fields are the descriptions in docs/reference/openapi.json.
 //! - No HTTP framework and no database is used here.
 
+pub mod activity;
+pub mod audit;
 pub mod certificates;
 pub mod cluster;
 pub mod config;
@@ -19,6 +21,7 @@ pub mod health;
 pub mod history;
 pub mod hosts;
 pub mod lease_file6;
+pub mod lease_summary;
 pub mod leases;
 pub mod leases6;
 pub mod network;
@@ -36,6 +39,7 @@ pub mod subnets6;
 pub mod subscribers;
 mod text;
 pub mod tokens;
+pub mod utilization;
 pub mod verdict;
 pub mod waits;
 pub mod why;

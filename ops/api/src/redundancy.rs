@@ -2,6 +2,7 @@
 
 use crate::open_enum::open_enum;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use utoipa::ToSchema;
 
@@ -77,10 +78,42 @@ open_enum! {
 /// seven days.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RelayAgents {
-    /// The relay agents and directly attached links, sorted by VPN and address.
+    /// The relay agents and directly attached links, by default sorted by VPN and address.
     pub items: Vec<RelayAgent>,
-    /// Always null, because the results are not paginated.
+    /// The cursor to pass as the `after` parameter to fetch the next page; null on the last page.
     pub next: Option<String>,
+    /// The total number of matching entries across all pages.
+    #[serde(default)]
+    #[schema(required)]
+    pub total: u64,
+    /// The number of entries by coverage, regardless of the `text` parameter.
+    #[serde(default)]
+    #[schema(required)]
+    pub counts: RelayCounts,
+}
+
+/// The number of relay agents and directly attached links by coverage.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct RelayCounts {
+    /// The number that reach at least two servers.
+    pub covered: u64,
+    /// The number that are known to reach fewer than two servers.
+    pub not_covered: u64,
+    /// The number from which a new or readdressed server has not received a request yet.
+    pub unconfirmed: u64,
+    /// The number for which there is not enough data.
+    pub unknown: u64,
+    /// The number that are listed in `cluster.single_server_relays`.
+    pub exempt: u64,
+}
+
+/// A subnet that is served through a relay agent or link.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct RelaySubnet {
+    /// The subnet prefix, in CIDR notation.
+    pub prefix: String,
+    /// The subnet's name; null if no name is set.
+    pub name: Option<String>,
 }
 
 /// A relay agent or a directly attached link.
@@ -107,6 +140,20 @@ pub struct RelayAgent {
     pub replies_lost: Vec<String>,
     /// The time of the last client request, as a Unix timestamp.
     pub last_client: u64,
+    /// The time of the last client request at each server that has received one, as a Unix
+    /// timestamp, keyed by server name.
+    #[serde(default)]
+    #[schema(required)]
+    pub last_seen: BTreeMap<String, u64>,
+    /// The subnet of the most recent client, and the other subnets in its shared network.
+    #[serde(default)]
+    #[schema(required)]
+    pub subnets: Vec<RelaySubnet>,
+    /// The number of active leases in those subnets, including delegated prefixes and leases that
+    /// were obtained through other relay agents.
+    #[serde(default)]
+    #[schema(required)]
+    pub clients: u64,
 }
 
 open_enum! {

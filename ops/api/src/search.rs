@@ -3,7 +3,7 @@
 use crate::leases::Lease;
 use ops_config::OptionName;
 use serde::{Deserialize, Serialize};
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, Ipv6Addr};
 use utoipa::ToSchema;
 
 /// Leases with some words, in any order.
@@ -16,6 +16,10 @@ pub const SEARCH_SUBNETS_PATH: &str = "/v1/search/subnets";
 pub const ADDRESS_MAP_PATH: &str = "/v1/address-map";
 /// The options that can be set by name.
 pub const OPTION_NAMES_PATH: &str = "/v1/option-names";
+/// The address maps of an IPv6 subnet or a prefix pool.
+pub const ADDRESS_MAP6_PATH: &str = "/v1/address-map6";
+/// The DHCPv6 options that can be set by name.
+pub const OPTION_NAMES6_PATH: &str = "/v1/option-names6";
 
 /// The response to `GET /v1/search/leases`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -117,6 +121,25 @@ pub struct AddressCell {
     /// The first IP address of the range that this entry summarizes.
     #[schema(value_type = String, format = Ipv4)]
     pub first: Ipv4Addr,
+    /// The number of addresses or prefixes in each state.
+    #[serde(flatten)]
+    pub counts: AddressCounts,
+}
+
+/// Usage counts for one range of consecutive IPv6 addresses or delegated prefixes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct AddressCell6 {
+    /// The first address of the range that this entry summarizes.
+    #[schema(value_type = String, format = Ipv6)]
+    pub first: Ipv6Addr,
+    /// The number of addresses or prefixes in each state.
+    #[serde(flatten)]
+    pub counts: AddressCounts,
+}
+
+/// The number of addresses in each state.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct AddressCounts {
     /// The number of unreserved addresses with an active lease.
     pub leased: u64,
     /// The number of reserved addresses with an active lease.
@@ -134,11 +157,33 @@ pub struct AddressCell {
     pub outside: u64,
 }
 
-/// The response to `GET /v1/option-names`.
+/// The response to `GET /v1/option-names` and `GET /v1/option-names6`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct OptionNamePage {
     /// The DHCP options that can be configured by name, in alphabetical order.
     pub items: Vec<OptionName>,
     /// Always null, because the results are not paginated.
     pub next: Option<String>,
+}
+
+/// The response to `GET /v1/address-map6`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PoolMapPage {
+    /// One map per pool range. Practically unlimited ranges, such as a /64, are omitted.
+    pub items: Vec<PoolMap>,
+    /// Always null, because the results are not paginated.
+    pub next: Option<String>,
+}
+
+/// The address map of one IPv6 pool range.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PoolMap {
+    /// The range, expressed as the first and last addresses or as a prefix.
+    pub range: String,
+    /// The length of the delegated prefixes, or 128 for addresses.
+    pub length: u8,
+    /// The number of addresses or prefixes per cell. The last cell may have fewer.
+    pub cell_size: u64,
+    /// The cells, sorted by start address.
+    pub cells: Vec<AddressCell6>,
 }

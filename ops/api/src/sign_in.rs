@@ -10,6 +10,8 @@ pub const SIGN_IN_PATH: &str = "/sign-in";
 pub const SIGN_IN_LINK_PATH: &str = "/sign-in/link";
 /// A sign-in by OpenID Connect.
 pub const SIGN_IN_OIDC_PATH: &str = "/sign-in/oidc";
+/// The single sign-on settings.
+pub const SINGLE_SIGN_ON_PATH: &str = "/v1/single-sign-on";
 
 /// The user who is signed in to the web console.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -73,4 +75,37 @@ pub struct ProviderReply {
     pub code: String,
     /// The OAuth `state` parameter.
     pub state: String,
+}
+
+/// The single sign-on settings of the responding member.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SingleSignOnStatus {
+    /// The OpenID Connect provider; null if member.toml has no `[admin.oidc]` section.
+    pub provider: Option<SignOnProvider>,
+}
+
+/// The settings for an OpenID Connect provider, without the client secret.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SignOnProvider {
+    /// The provider's issuer URL.
+    pub issuer: String,
+    /// The client ID issued by the provider.
+    pub client_id: String,
+    /// The URL to which the provider redirects the browser after sign-in.
+    pub redirect_uri: String,
+    /// The claim that lists a user's groups.
+    pub groups_claim: String,
+    /// The lifetime of a session, in seconds.
+    pub session_seconds: u32,
+    /// The groups whose users may sign in.
+    pub groups: Vec<SignOnGroup>,
+}
+
+/// The mapping of one of the provider's groups to a role.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SignOnGroup {
+    /// The group's name at the provider.
+    pub name: String,
+    /// The role given to the group's users.
+    pub role: Permission,
 }

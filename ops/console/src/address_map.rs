@@ -42,20 +42,25 @@ impl AddressMap {
     pub fn new(prefix: RangeInclusive<u32>, pools: &[RangeInclusive<u32>]) -> AddressMap {
         let first = u64::from(*prefix.start());
         let size = u64::from(*prefix.end()) + 1 - first;
-        let cell_size = if size <= SINGLES_MAX { 1 } else { (size / BLOCKS_MAX).max(BLOCKS_MAX) };
+        let cell_size = if size <= SINGLES_MAX {
+            1
+        } else {
+            (size.next_power_of_two() / BLOCKS_MAX).max(BLOCKS_MAX)
+        };
         let cell = |position: u64| {
             let start = first + position * cell_size;
+            let len = cell_size.min(first + size - start);
             let common = |pool: &RangeInclusive<u32>| {
-                let end = (u64::from(*pool.end()) + 1).min(start + cell_size);
+                let end = (u64::from(*pool.end()) + 1).min(start + len);
                 end.saturating_sub(u64::from(*pool.start()).max(start))
             };
             let pooled: u64 = pools.iter().map(common).sum();
             let mut counts = Counts::default();
             counts[AddressUse::Unused as usize] = pooled;
-            counts[AddressUse::Outside as usize] = cell_size.saturating_sub(pooled);
+            counts[AddressUse::Outside as usize] = len.saturating_sub(pooled);
             counts
         };
-        AddressMap { first, cell_size, cells: (0..size / cell_size).map(cell).collect() }
+        AddressMap { first, cell_size, cells: (0..size.div_ceil(cell_size)).map(cell).collect() }
     }
 
     /// Counts an address of the prefix as used. Each may be marked once.
@@ -92,6 +97,13 @@ mod tests {
         };
         let shapes = [0, 1023, 2047, 65_535, u32::MAX].map(shape);
         assert_eq!(shapes, [(1, 1), (1024, 1), (8, 256), (256, 256), (256, 1 << 24)]);
+    }
+
+    #[test]
+    fn the_last_cell_of_a_range_may_be_smaller() {
+        let mut map = AddressMap::new(0..=1029, &[0..=9, 10..=1029]);
+        map.mark(1029, true, AddressUse::Leased);
+        assert_eq!(map.cells().last(), Some((1024, &[1, 0, 0, 0, 0, 5, 0])));
     }
 
     #[test]

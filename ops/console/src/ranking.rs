@@ -39,7 +39,7 @@ impl<T> Ranking<T> {
         if self.after.as_deref().is_some_and(|after| !self.precedes(after, key)) {
             return;
         }
-        if self.rows.len() > self.limit {
+        if self.is_full() {
             let last = match self.is_descending {
                 true => self.rows.first_key_value(),
                 false => self.rows.last_key_value(),
@@ -53,6 +53,16 @@ impl<T> Ranking<T> {
             };
         }
         self.rows.insert(key.to_vec(), row());
+    }
+
+    /// True if the page is full and has a successor. Rows that arrive in order can stop here.
+    pub fn is_full(&self) -> bool {
+        self.rows.len() > self.limit
+    }
+
+    /// Returns the cursor after which the page starts.
+    pub fn after(&self) -> Option<&[u8]> {
+        self.after.as_deref()
     }
 
     fn precedes(&self, one: &[u8], other: &[u8]) -> bool {

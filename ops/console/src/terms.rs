@@ -4,7 +4,7 @@
 
 use crate::makers::Makers;
 use std::io::Write;
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 /// The most words of a search.
 pub const TERMS_MAX: usize = 16;
@@ -22,6 +22,10 @@ pub struct Term {
     is_dotted: bool,
     /// It is in the name of some maker.
     is_maker: bool,
+    /// It has only hexadecimal digits and at least one colon.
+    is_ipv6_part: bool,
+    /// Its address and prefix length, if it is a complete IP address or a prefix.
+    prefix: Option<(IpAddr, u8)>,
 }
 
 /// Splits a search into words. A hardware address with spaces is one word.
@@ -34,6 +38,11 @@ pub fn terms(search: &str, makers: &Makers) -> Vec<Term> {
     }
 }
 
+fn parse_prefix(word: &str) -> Option<(IpAddr, u8)> {
+    let (address, len) = word.split_once('/').unwrap_or((word, "128"));
+    Some((address.parse().ok()?, len.parse().ok()?))
+}
+
 impl Term {
     fn new(word: &str, makers: &Makers) -> Term {
         let word = word.to_ascii_lowercase();
@@ -43,7 +52,10 @@ impl Term {
         let bare = word.strip_prefix("0x").unwrap_or(&word).chars().filter(|c| !":-.".contains(*c));
         let digits: Option<Vec<u8>> = bare.map(|c| c.to_digit(16).map(|d| d as u8)).collect();
         let digits = digits.filter(|digits| !is_ip && digits.len() >= DIGITS_MIN);
-        let term = Term { text: word.into_bytes(), digits, is_dotted, is_maker: false };
+        let is_ipv6_part =
+            word.contains(':') && word.bytes().all(|c| c.is_ascii_hexdigit() || c == b':');
+        let (prefix, text) = (parse_prefix(&word), word.into_bytes());
+        let term = Term { text, digits, is_dotted, is_maker: false, is_ipv6_part, prefix };
         Term { is_maker: !is_ip && makers.names().any(|name| term.is_in_text(name)), ..term }
     }
 
@@ -69,6 +81,35 @@ impl Term {
     pub fn is_in_hardware(&self, octets: &[u8], makers: &Makers) -> bool {
         self.is_in_octets(octets)
             || (self.is_maker && makers.of(octets).is_some_and(|name| self.is_in_text(name)))
+    }
+
+    /// True if the word is part of the address, or is an address or prefix that overlaps the prefix.
+    pub fn matches_prefix(&self, address: IpAddr, len: u8) -> bool {
+        self.overlaps(address, len)
+            || match address {
+                IpAddr::V4(address) => self.is_in_address(address),
+                IpAddr::V6(address) => self.is_in_address6(address),
+            }
+    }
+
+    /// True if the word is an address or prefix that overlaps this prefix.
+    pub fn overlaps(&self, address: IpAddr, len: u8) -> bool {
+        let Some((own, own_len)) = self.prefix else { return false };
+        let common_bits = match (own, address) {
+            (IpAddr::V4(own), IpAddr::V4(other)) => {
+                (own.to_bits() ^ other.to_bits()).leading_zeros()
+            }
+            (IpAddr::V6(own), IpAddr::V6(other)) => {
+                (own.to_bits() ^ other.to_bits()).leading_zeros()
+            }
+            _ => return false,
+        };
+        common_bits >= own_len.min(len).into()
+    }
+
+    fn is_in_address6(&self, address: Ipv6Addr) -> bool {
+        let mut text = [0; 39];
+        self.is_ipv6_part && write!(&mut text[..], "{address}").is_ok() && self.is_in_text(text)
     }
 
     /// True if the word is in the address, from the start of one of its numbers on.

@@ -7,7 +7,9 @@ use crate::http::handlers::console::data as console_data;
 use crate::http::handlers::why;
 use crate::questions::ServerQuestion;
 use crate::running_member::RunningMember;
+use crate::shared_records::SharedRecords;
 use crate::verdict::findings::PacketPath;
+use std::sync::Arc;
 use storage::encoding;
 
 /// Answers a question of another server or of this one. The result is empty if there is no answer.
@@ -17,7 +19,7 @@ pub(crate) fn answer(
     running: &RunningMember,
     records: &ConsoleRecords,
     console_url: &str,
-    tokens: &TokenStore,
+    common: &CommonAnswers,
 ) -> Vec<u8> {
     match encoding::decode(question, "a question") {
         Ok(ServerQuestion::Why(question)) => why::answer(&question, &path.recent, running),
@@ -29,7 +31,7 @@ pub(crate) fn answer(
         }
         Ok(ServerQuestion::Replies) => console_data::answer(records),
         Ok(ServerQuestion::ConsoleUrl) => console_url.into(),
-        Ok(ServerQuestion::TokenFile) => token_file(tokens),
+        Ok(ServerQuestion::TokenFile | ServerQuestion::Records(_)) => common.answer(question),
         Ok(ServerQuestion::Findings) => path.answer(running),
         Ok(ServerQuestion::RelaySources) => {
             path.recent.relay_sources.all().iter().flat_map(|source| source.octets()).collect()
@@ -45,14 +47,22 @@ pub(crate) fn answer(
     }
 }
 
-/// Answers a question at a witness, which knows nothing about clients.
-pub(crate) fn answer_as_witness(question: &[u8], tokens: &TokenStore) -> Vec<u8> {
-    match encoding::decode(question, "a question") {
-        Ok(ServerQuestion::TokenFile) => token_file(tokens),
-        _ => Vec::new(),
-    }
+/// Answers the questions that need no knowledge of clients. A witness answers only these.
+pub(crate) struct CommonAnswers {
+    pub(crate) tokens: Arc<TokenStore>,
+    pub(crate) shared: Arc<SharedRecords>,
 }
 
-fn token_file(tokens: &TokenStore) -> Vec<u8> {
-    tokens.in_force().others.to_toml().unwrap_or_default().into()
+impl CommonAnswers {
+    pub(crate) fn answer(&self, question: &[u8]) -> Vec<u8> {
+        match encoding::decode(question, "a question") {
+            Ok(ServerQuestion::TokenFile) => {
+                self.tokens.in_force().others.to_toml().unwrap_or_default().into()
+            }
+            Ok(ServerQuestion::Records(request)) => {
+                encoding::encode(&self.shared.respond(&request))
+            }
+            _ => Vec::new(),
+        }
+    }
 }

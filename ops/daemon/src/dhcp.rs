@@ -1,10 +1,9 @@
 //! Starts the packet path of a server, from `[dhcp]` and `[dhcp6]` of member.toml.
 
-use crate::answers;
+use crate::answers::{self, CommonAnswers};
 use crate::error::ServeError;
 use crate::feed::console_records::ConsoleRecords;
 use crate::feed::dhcpd_log;
-use crate::http::auth::token_store::TokenStore;
 use crate::redundancy::report::OwnPaths;
 use crate::running_member::RunningMember;
 use crate::verdict::findings::PacketPath;
@@ -52,7 +51,7 @@ pub(crate) fn serve(
     listeners: Listeners,
     running: &RunningMember,
     records: &Arc<ConsoleRecords>,
-    tokens: &Arc<TokenStore>,
+    common: CommonAnswers,
     offers: Arc<OfferTable>,
     paths: OwnPaths,
 ) -> Result<PacketThreads, ServeError> {
@@ -89,9 +88,9 @@ pub(crate) fn serve(
         paths,
     };
     let (backend, records) = (running.clone(), Arc::clone(records));
-    let (console_url, tokens) = (config.console_url(), Arc::clone(tokens));
+    let console_url = config.console_url();
     running.member.on_question(Arc::new(move |question| {
-        answers::answer(&question, &path, &backend, &records, &console_url, &tokens).into()
+        answers::answer(&question, &path, &backend, &records, &console_url, &common).into()
     }));
     server_net::run(listeners, Arc::new(service)).map_err(ServeError::Dhcp)
 }

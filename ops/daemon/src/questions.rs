@@ -2,6 +2,7 @@
 
 use crate::history::copy::HistoryQuestion;
 use crate::redundancy::report::Cursor;
+use crate::shared_records::exchange::RecordsRequest;
 use serde::{Deserialize, Serialize};
 
 /// A question.
@@ -28,4 +29,6 @@ pub(crate) enum ServerQuestion {
     RelaySources6,
     /// The report for the redundancy check, with the paths that have changed since this position.
     Paths(Cursor),
+    /// The shared records that the sender lacks. A witness answers this, too.
+    Records(RecordsRequest),
 }

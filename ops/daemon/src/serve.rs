@@ -5,6 +5,7 @@
 //! first transfers the lead and its clients. Then it stops DHCP, replication and the admin API, in this order. A
 //! part that does not stop before its timeout is abandoned. Like a crash, this loses no data.
 
+use crate::answers::CommonAnswers;
 use crate::bootstrap::Bootstrap;
 use crate::config_source::ConfigSource;
 use crate::data_directory::DataDirectory;
@@ -19,18 +20,22 @@ use crate::http::auth::token_store::TokenStore;
 use crate::http::router::router;
 use crate::http::state::Api;
 use crate::http::{local_socket, port};
+use crate::inventory::{self, Inventory};
 use crate::metrics::member_gauges::MemberGauges;
 use crate::metrics::pool_gauges::PoolGauges;
 use crate::metrics::{self, Counted};
+use crate::process::audit_hook::AuditHook;
 use crate::process::reload::Reload;
 use crate::process::{descriptors, events, service_manager, targets};
 use crate::redundancy::watch::{self as coverage_watch, CoverageWatch};
 use crate::rejoin::Rejoin;
 use crate::running_member::RunningMember;
+use crate::shared_records::exchange;
+use crate::shared_records::files::RecordFiles;
 use crate::tls::admin_certificate::AdminCertificateRenewal;
 use crate::tls::certificates::Certificates;
 use crate::tls::pem;
-use crate::{answers, dhcp, handover, history, restore};
+use crate::{dhcp, handover, history, restore};
 use futures_util::future::OptionFuture;
 use metrics_exporter_prometheus::PrometheusHandle;
 use ops_config::{LeasequeryConfig, MemberConfig};
@@ -91,6 +96,7 @@ pub async fn serve(
     config: MemberConfig,
     source: ConfigSource,
     Counted { metrics, replies }: Counted,
+    audit: AuditHook,
     admin_runtime: &Handle,
     stop: impl Future<Output = ()> + Send,
 ) -> Result<Ended, ServeError> {
@@ -130,23 +136,25 @@ pub async fn serve(
         MemberHandle::start_production(options(&config), resources).await.map_err(peer_port)?;
     let running = RunningMember::new(cluster, renewal.clone());
     let leasequery_tls = leasequery.as_ref().and_then(|leasequery| leasequery.tls.clone());
+    let record_files = Arc::new(RecordFiles::open(&config, Arc::clone(&replies), restore::now()));
+    let shared = Arc::clone(&record_files.records);
+    audit.attach(&shared);
+    let common = CommonAnswers { tokens: Arc::clone(&tokens), shared: Arc::clone(&shared) };
     let records = Arc::new(ConsoleRecords::new(replies));
     let offers = Arc::new(OfferTable::new(OfferLimits::default()));
+    let inventory = Arc::new(Inventory::default());
     let coverage = Arc::new(CoverageWatch::open(&config));
     let (packets, requestors) = match listeners {
         Some(listeners) => {
             let (offers, paths) = (Arc::clone(&offers), coverage.own.clone());
             let packets =
-                dhcp::serve(&config, listeners, &running, &records, &tokens, offers, paths)?;
+                dhcp::serve(&config, listeners, &running, &records, common, offers, paths)?;
             let me = AnsweringMember { id: config.id, server_identifier: dhcp::server_id(&config) };
             let requestors = leasequery.map(|leasequery| leasequery.serve(me, &running));
             (Some(packets), requestors.transpose()?)
         }
         None => {
-            let tokens = Arc::clone(&tokens);
-            running.member.on_question(Arc::new(move |question| {
-                answers::answer_as_witness(&question, &tokens).into()
-            }));
+            running.member.on_question(Arc::new(move |question| common.answer(&question).into()));
             (None, None)
         }
     };
@@ -157,9 +165,12 @@ pub async fn serve(
         backend: running.clone(),
         metrics: metrics.clone(),
         records: records.clone(),
+        shared: Arc::clone(&shared),
+        overview: Arc::default(),
         pools: PoolGauges::default(),
         members: MemberGauges::default(),
         reconfigurer: packets.as_ref().map(|it| it.reconfigurer()).unwrap_or_default(),
+        inventory: Arc::clone(&inventory),
         coverage: Arc::clone(&coverage),
         network: Arc::default(),
         callers: Arc::clone(&callers),
@@ -196,6 +207,13 @@ pub async fn serve(
         admin_runtime.spawn(keep_metrics(metrics)),
         admin_runtime.spawn(token_keeper::run(callers)),
         admin_runtime.spawn(coverage_watch::run(Arc::clone(&coverage), running.clone())),
+        admin_runtime.spawn(exchange::run(shared, running.clone())),
+        admin_runtime.spawn(Arc::clone(&record_files).run()),
+        admin_runtime.spawn(inventory::tasks::run(
+            inventory,
+            running.clone(),
+            config.data_dir.clone(),
+        )),
         admin_runtime.spawn(webhooks::run(running.clone())),
         admin_runtime.spawn(history::copy::run(running.clone())),
         admin_runtime.spawn(history::repair::run(running.clone())),
@@ -243,6 +261,8 @@ pub async fn serve(
     stop_in_order(running, packets, requestors, admin, stop_admin).await;
     within("relay coverage", HAND_OVER_DEADLINE, stored).await;
     watchers.iter().for_each(JoinHandle::abort);
+    let closed = tokio::task::spawn_blocking(move || record_files.close(restore::now()));
+    within("the audit trail", STOP_DEADLINE, closed).await;
     local_socket::remove(directory.path());
     drop(directory);
     tracing::info!(target: targets::SERVE, event = events::STOPPED, %member);

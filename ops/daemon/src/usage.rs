@@ -1,11 +1,12 @@
 //! Counts the used and free addresses of every pool.
 
-use crate::running_member::RunningMember;
+use crate::running_member::{RunningMember, View};
 use ops_config::vpn_text;
 use replication_ledger::{
     Binding, BindingState, KeyRange, LeaseKey, LedgerView, MemberId, Prefix, VpnAddress, VpnRange,
 };
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 
 /// The most bindings that are read under one lock. No log entry is applied meanwhile.
 pub(crate) const SCAN_LEN: usize = 2048;
@@ -62,21 +63,37 @@ pub(crate) fn count_states(
     counts: impl Fn(&Binding) -> bool,
     states: &mut StateCounts,
 ) {
-    let mut next = Some(keys.first_address());
-    let end = keys.last_address();
+    scan(backend, keys.first_address()..=keys.last_address(), |binding, _| {
+        let state = BindingState::ALL.iter().position(|state| *state == binding.state);
+        // `ALL` has every state.
+        states[state.unwrap_or_default()] += u64::from(counts(binding));
+    });
+}
+
+/// Visits the bindings of these keys in order, and releases the lock between batches.
+pub(crate) fn scan(
+    backend: &RunningMember,
+    keys: RangeInclusive<LeaseKey>,
+    mut visit: impl FnMut(&Binding, &View<'_>),
+) {
+    let mut next = Some(*keys.start());
     while let Some(first) = next {
-        next = backend.read(|view| {
-            let mut last = None;
-            let inside = view.bindings_from(first).take_while(|b| b.address <= end);
-            for (position, binding) in inside.take(SCAN_LEN).enumerate() {
-                let state = BindingState::ALL.iter().position(|state| *state == binding.state);
-                // `ALL` has every state.
-                states[state.unwrap_or_default()] += u64::from(counts(binding));
-                last = (position + 1 == SCAN_LEN).then_some(binding.address);
-            }
-            last.and_then(following)
-        });
+        next = scan_batch(backend, first..=*keys.end(), &mut visit);
     }
+}
+
+/// Visits the first [`SCAN_LEN`] bindings of these keys, and returns the key of the next one.
+pub(crate) fn scan_batch(
+    backend: &RunningMember,
+    keys: RangeInclusive<LeaseKey>,
+    mut visit: impl FnMut(&Binding, &View<'_>),
+) -> Option<LeaseKey> {
+    backend.read(|view| {
+        let mut inside =
+            view.bindings_from(*keys.start()).take_while(|it| it.address <= *keys.end());
+        inside.by_ref().take(SCAN_LEN).for_each(|binding| visit(binding, view));
+        inside.next().map(|binding| binding.address)
+    })
 }
 
 /// Returns the next address. After the last address of a VPN comes the first one of the next VPN.

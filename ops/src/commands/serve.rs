@@ -53,7 +53,7 @@ pub(crate) fn run(arguments: Arguments) -> ! {
 fn serve_member(arguments: Arguments) -> Result<()> {
     let source = ConfigSource::new(arguments.config.as_deref());
     let config = source.read()?;
-    logging::install(&config.log)?;
+    let audit = logging::install(&config.log)?;
     panics::install();
     let json = config.log.format == LogFormat::Json;
     let counted = metrics::install()?;
@@ -80,7 +80,7 @@ fn serve_member(arguments: Arguments) -> Result<()> {
                 () = stdin_closed(), if stop_with_stdin => {}
             }
         };
-        serve::serve(config, source, counted, admin_runtime.handle(), stop)
+        serve::serve(config, source, counted, audit, admin_runtime.handle(), stop)
             .await
             .map_err(anyhow::Error::from)
     });

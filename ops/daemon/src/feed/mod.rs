@@ -6,5 +6,5 @@ pub(crate) mod event_reader;
 mod hook_request;
 pub(crate) mod lease_log;
 pub(crate) mod member_events;
-mod recent_events;
+pub(crate) mod recent_events;
 pub(crate) mod webhooks;

@@ -8,7 +8,8 @@ use ops_api::events::EventEntry;
 use replication_ledger::{Event, Holding, MemberId};
 use std::collections::VecDeque;
 
-/// The number of events that are kept.
+/// The number of events about members that are kept, and also that of all other events. Separate
+/// limits keep a burst of reservation changes from displacing a failover.
 const LEN_MAX: usize = 200;
 
 /// The events, the oldest first.
@@ -57,11 +58,22 @@ impl RecentEvents {
             last.hosts += 1;
             return;
         }
-        if self.0.len() >= LEN_MAX {
-            self.0.pop_front();
+        let is_alike =
+            |known: &ClusterEvent| is_about_members(&known.event) == is_about_members(&event);
+        if self.0.iter().filter(|known| is_alike(known)).count() >= LEN_MAX
+            && let Some(oldest) = self.0.iter().position(is_alike)
+        {
+            self.0.remove(oldest);
         }
         let hosts = u64::from(event.host.is_some());
-        self.0.push_back(ClusterEvent { event, until: None, merged: 0, conflicts: 0, hosts });
+        self.0.push_back(ClusterEvent {
+            event,
+            member_name: None,
+            until: None,
+            merged: 0,
+            conflicts: 0,
+            hosts,
+        });
     }
 
     /// Returns true if a member is lost, or was lost at this time or later, in seconds since 1970.
@@ -89,6 +101,18 @@ impl RecentEvents {
     pub(crate) fn newest_first(&self) -> Vec<ClusterEvent> {
         self.0.iter().rev().cloned().collect()
     }
+}
+
+/// A gap counts, because it may hide such events.
+fn is_about_members(event: &EventEntry) -> bool {
+    event.member.is_some() || event.kind == "gap"
+}
+
+/// Returns the time from which a list, newest first, has every event about members.
+pub(crate) fn complete_since(events: &[ClusterEvent]) -> Option<u64> {
+    let mut events = events.iter().map(|known| &known.event);
+    let newest_gap = events.clone().find(|event| event.kind == "gap");
+    newest_gap.or_else(|| events.rfind(|event| is_about_members(event))).map(|event| event.at)
 }
 
 /// Returns the part of the id that all events of one log entry have.
@@ -165,6 +189,17 @@ mod tests {
         }
         let counts: Vec<u64> = recent.newest_first().iter().map(|known| known.hosts).collect();
         assert_eq!(counts, [3, 1, 2]);
+    }
+
+    #[test]
+    fn other_events_do_not_displace_a_failover() {
+        let mut recent = RecentEvents::default();
+        take(&mut recent, Event::MemberLost(MemberId(2)), 100);
+        (101..1000).for_each(|at| take(&mut recent, Event::Conflict(lease(at, 1)), at));
+        assert_eq!(recent.newest_first().len(), LEN_MAX + 1);
+        assert_eq!(complete_since(&recent.newest_first()), Some(100));
+        recent.add(EventEntry { kind: "gap".to_owned(), at: 2000, ..EventEntry::default() });
+        assert_eq!(complete_since(&recent.newest_first()), Some(2000));
     }
 
     #[test]

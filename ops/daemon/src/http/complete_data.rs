@@ -6,8 +6,11 @@ use super::error::ApiError;
 use super::openapi::Operation;
 use super::state::Api;
 use axum::extract::{Request, State};
+use ops_api::activity::ACTIVITY_PATH;
+use ops_api::audit::AUDIT_PATH;
 use ops_api::cluster::{BACKUP_PATH, CLUSTER_PATH};
 use ops_api::console::SERIES_PATH;
+use ops_api::sign_in::SINGLE_SIGN_ON_PATH;
 use ops_api::tokens::{ADOPT_TOKENS_PATH, TOKEN_PATH, TOKENS_PATH};
 use ops_api::verdict::PROBLEMS_PATH;
 use utoipa::openapi::HttpMethod;
@@ -19,7 +22,7 @@ pub(super) fn is_needed_by(operation: &Operation) -> bool {
         BACKUP_PATH | ADOPT_TOKENS_PATH => true,
         // A member's local tokens can be created and revoked at any time.
         TOKENS_PATH | TOKEN_PATH => operation.method == HttpMethod::Get,
-        PROBLEMS_PATH | SERIES_PATH => false,
+        PROBLEMS_PATH | SERIES_PATH | ACTIVITY_PATH | AUDIT_PATH | SINGLE_SIGN_ON_PATH => false,
         path => path.starts_with("/v1/") && !path.starts_with(CLUSTER_PATH),
     }
 }

@@ -45,7 +45,8 @@ pub(crate) fn router(api: Api) -> Router {
             Some(permission) => {
                 let (callers, refusals) = (api.callers.clone(), refusals.clone());
                 let admits_limited = checks_label || permission == Permission::Read;
-                let gate = Gate { callers, refusals, permission, admits_limited };
+                let shared = api.shared.clone();
+                let gate = Gate { callers, refusals, shared, permission, admits_limited };
                 handler.route_layer(from_fn_with_state(gate, admit))
             }
             None => handler

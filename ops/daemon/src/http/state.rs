@@ -3,13 +3,16 @@
 use super::auth::callers::Callers;
 use super::error::ApiError;
 use super::handlers::network::NetworkState;
+use super::handlers::overview::OverviewCache;
 use crate::bootstrap::Bootstrap;
 use crate::feed::console_records::ConsoleRecords;
+use crate::inventory::Inventory;
 use crate::metrics::member_gauges::MemberGauges;
 use crate::metrics::pool_gauges::PoolGauges;
 use crate::redundancy::watch::CoverageWatch;
 use crate::rejoin::Rejoin;
 use crate::running_member::RunningMember;
+use crate::shared_records::SharedRecords;
 use crate::tls::certificates::Certificates;
 use metrics_exporter_prometheus::PrometheusHandle;
 use replication_ledger::{Command, LedgerView, Outcome, Salt, Timestamp, Version};
@@ -29,6 +32,12 @@ pub(crate) struct Api {
     pub(crate) metrics: PrometheusHandle,
     /// The records that the member keeps for the console.
     pub(crate) records: Arc<ConsoleRecords>,
+    /// The records that all members copy from each other.
+    pub(crate) shared: Arc<SharedRecords>,
+    /// The results that polling callers share.
+    pub(crate) overview: Arc<OverviewCache>,
+    /// Cached lease counts and utilization.
+    pub(crate) inventory: Arc<Inventory>,
     /// The gauges of the pools.
     pub(crate) pools: PoolGauges,
     pub(crate) members: MemberGauges,

@@ -33,6 +33,7 @@ const NETWORK: &str = "[[subnet]]\nprefix = \"10.0.0.0/24\"\npools = [\"10.0.0.1
 mod audit;
 mod cluster;
 mod config;
+mod dashboard;
 mod history;
 mod hosts;
 mod joining;
@@ -40,6 +41,7 @@ mod labels;
 mod leases;
 mod leases6;
 mod limits;
+mod lists;
 mod member;
 mod network;
 mod network6;
@@ -79,9 +81,12 @@ impl Called {
             backend: member.running.clone(),
             metrics: PrometheusBuilder::new().build_recorder().handle(),
             records: member.records.clone(),
+            shared: member.shared.clone(),
+            overview: Arc::default(),
             pools: PoolGauges::default(),
             members: MemberGauges::default(),
             network: Arc::default(),
+            inventory: Arc::default(),
             coverage: Arc::default(),
             bootstrap: None,
             callers: Arc::new(Callers::new(tokens.clone(), member.running.clone())),

@@ -51,6 +51,10 @@ pub const STOP_OVERDUE: &str = "stop_overdue";
 
 /// The file with the relay coverage cannot be written.
 pub const COVERAGE_NOT_STORED: &str = "coverage_not_stored";
+/// The file with the utilization trend cannot be written.
+pub const TREND_NOT_STORED: &str = "trend_not_stored";
+/// The file with the audit trail or the activity charts cannot be written.
+pub const RECORDS_NOT_STORED: &str = "records_not_stored";
 
 /// A member with `[bootstrap]` cannot take its next step.
 pub const BOOTSTRAP_WAITS: &str = "bootstrap_waits";
@@ -206,9 +210,19 @@ pub const EVENTS: &[(&str, &str)] = &[
     (PEER_UNREACHABLE, "Another member is unreachable."),
     (PEER_BACK, "Another member is reachable again."),
     (
+        RECORDS_NOT_STORED,
+        "Cannot save the audit trail or the data for the console's charts. After a restart, this \
+         member copies the missing records from the other members.",
+    ),
+    (
         COVERAGE_NOT_STORED,
         "Cannot save the list of relay agents that forward to this server. After a restart, a \
          relay agent may be missing from the list until it forwards another request.",
+    ),
+    (
+        TREND_NOT_STORED,
+        "Cannot save the daily pool utilization. Clients are not affected, but the 30-day trend \
+         may have gaps after a restart.",
     ),
     (
         BOOTSTRAP_WAITS,

@@ -1,5 +1,6 @@
 //! Writes the log to standard error.
 
+use super::audit_hook::AuditHook;
 use super::log_fields::QuotedFields;
 use super::log_lines::Completed;
 use super::old_names::WithOldEvents;
@@ -7,6 +8,8 @@ use super::targets;
 use crate::error::ServeError;
 use ops_config::{LogConfig, LogFormat};
 use std::io::{self, IsTerminal};
+use tracing_subscriber::layer::SubscriberExt;
+use tracing_subscriber::util::SubscriberInitExt;
 use tracing_subscriber::{EnvFilter, fmt};
 
 /// openraft logs each step of each vote, and several warnings a second about an unreachable member.
@@ -18,27 +21,37 @@ const QUIET: &str = "openraft";
 ///
 /// # Errors
 /// It was called before in this process.
-pub fn install(config: &LogConfig) -> Result<(), ServeError> {
+pub fn install(config: &LogConfig) -> Result<AuditHook, ServeError> {
     let level = std::env::var("LEASEHOLD_LOG").ok().filter(|level| !level.is_empty());
     let filter = filter(level.as_deref().unwrap_or(&config.level));
     let builder = tracing_subscriber::fmt().with_env_filter(filter).with_writer(io::stderr);
     let (format, is_for_journald) = (config.format, is_journald());
     let text = fmt::format().with_target(false).with_ansi(io::stderr().is_terminal());
+    let audit = AuditHook::default();
     let installed = match format {
         // journald has its own timestamps.
         LogFormat::Text if is_for_journald => builder
             .fmt_fields(QuotedFields)
             .event_format(completed(text.without_time(), format, true))
+            .finish()
+            .with(audit.clone())
             .try_init(),
-        LogFormat::Text => {
-            builder.fmt_fields(QuotedFields).event_format(completed(text, format, false)).try_init()
-        }
+        LogFormat::Text => builder
+            .fmt_fields(QuotedFields)
+            .event_format(completed(text, format, false))
+            .finish()
+            .with(audit.clone())
+            .try_init(),
         LogFormat::Json => {
             let builder = builder.json().flatten_event(true).with_current_span(false);
-            builder.map_event_format(|lines| completed(lines, format, is_for_journald)).try_init()
+            builder
+                .map_event_format(|lines| completed(lines, format, is_for_journald))
+                .finish()
+                .with(audit.clone())
+                .try_init()
         }
     };
-    installed.map_err(|_| ServeError::InstalledTwice { what: "the log writer" })
+    installed.map(|()| audit).map_err(|_| ServeError::InstalledTwice { what: "the log writer" })
 }
 
 fn completed<F>(lines: F, format: LogFormat, is_for_journald: bool) -> Completed<WithOldEvents<F>> {

@@ -1,5 +1,6 @@
 //! The process and its environment: the log, panics, signals, systemd and file descriptors.
 
+pub mod audit_hook;
 pub mod descriptors;
 pub mod events;
 mod log_fields;

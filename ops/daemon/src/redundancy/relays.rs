@@ -1,10 +1,11 @@
 //! The coverage of one relay agent or direct link.
 
 use super::report::Abilities;
+use crate::inventory::cidr::Cidr;
 use crate::running_member::RunningMember;
 use ops_api::cluster::{Cluster, MemberRole};
-use ops_api::redundancy::{RelayAgent, RelayCoverage};
-use replication_ledger::{LedgerView, MemberId, VpnAddress};
+use ops_api::redundancy::RelayCoverage;
+use replication_ledger::{LedgerView, MemberId};
 use server_rules::coverage::{ClientPath, PathState, Reach};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -22,6 +23,10 @@ pub(crate) struct Relay {
     pub(crate) servers: BTreeMap<u64, Option<Reach>>,
     /// The time of its last client, in seconds since 1970.
     pub(crate) last_client: u64,
+    /// The same for each server that has received a client, with the server's ID.
+    pub(crate) last_seen: Vec<(u64, u64)>,
+    /// The subnet of its last client.
+    pub(crate) subnet: Cidr,
 }
 
 impl Relay {
@@ -51,17 +56,16 @@ impl Relay {
         running.read(|view| {
             let (globals, vpn) = (view.globals(), path.vpn);
             let settings = &globals.settings;
-            match seen.subnet()? {
-                IpAddr::V4(ip) => settings.subnet_position(VpnAddress { vpn, ip })?,
-                IpAddr::V6(address) => settings.ipv6.subnet_position(vpn, address)?,
-            };
+            let wall = |at| globals.log_time.to_wall(at).seconds();
             Some(Relay {
                 path: *path,
+                subnet: Cidr::of_subnet(settings, vpn, seen.subnet()?)?,
                 vpn: ops_config::vpn_of_number(globals, vpn),
                 is_exempt: settings.single_server_relays.iter().any(|it| it.contains(mapped)),
                 is_known: seen.is_known(),
                 servers: servers.collect(),
-                last_client: globals.log_time.to_wall(seen.last()).seconds(),
+                last_client: wall(seen.last()),
+                last_seen: seen.last_by_server().map(|(id, at)| (id.0, wall(at))).collect(),
             })
         })
     }
@@ -121,19 +125,6 @@ impl Relay {
              `cluster.single_server_relays`.",
             self.path.address
         )
-    }
-
-    pub(crate) fn shown(&self, cluster: &Cluster) -> RelayAgent {
-        RelayAgent {
-            address: self.path.address,
-            vpn: self.vpn.clone(),
-            direct: self.path.is_direct,
-            coverage: self.coverage(),
-            reaches: self.names(Reach::Receives, cluster),
-            misses: self.names(Reach::Misses, cluster),
-            replies_lost: self.names(Reach::RepliesLost, cluster),
-            last_client: self.last_client,
-        }
     }
 }
 

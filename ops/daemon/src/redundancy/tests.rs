@@ -85,6 +85,8 @@ fn the_other_server_needs_the_family_the_relay_agents_and_free_addresses() {
     ] {
         let address = [192, 0, 2, 1].into();
         let relay = Relay {
+            subnet: crate::inventory::cidr::Cidr::parse("10.0.0.0/24").expect("a prefix"),
+            last_seen: Vec::new(),
             path: ClientPath { vpn: VpnNumber::GLOBAL, address, is_direct: false },
             vpn: None,
             is_exempt: false,

@@ -76,7 +76,7 @@ impl CoverageWatch {
     }
 
     /// The abilities of the members that have answered recently, by id.
-    pub(super) fn servers(&self) -> BTreeMap<u64, Abilities> {
+    pub(crate) fn servers(&self) -> BTreeMap<u64, Abilities> {
         let state = lock(&self.state);
         let recent = state.abilities.iter().filter(|(_, (_, at))| at.elapsed() < REPORT_LIFETIME);
         recent.map(|(id, (abilities, _))| (id.0, *abilities)).collect()

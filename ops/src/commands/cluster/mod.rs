@@ -564,6 +564,8 @@ mod tests {
             unreached_from: Vec::new(),
             settled_index: 0,
             lag_entries: None,
+            replication_lag_entries: None,
+            uptime_seconds: None,
             clock_skew_seconds: None,
             round_trip_seconds: None,
             slow_link_bits_per_second: None,

@@ -89,6 +89,11 @@ impl PathState {
         self.0.iter().map(|it| it.heard.last()).max().unwrap_or_default()
     }
 
+    /// The time of the last client at each server that has received one.
+    pub fn last_by_server(&self) -> impl Iterator<Item = (MemberId, Timestamp)> {
+        self.0.iter().map(|it| (it.server, it.heard.last())).filter(|(_, at)| *at != Timestamp(0))
+    }
+
     /// An address of the subnet of its last client.
     pub fn subnet(&self) -> Option<IpAddr> {
         self.0.iter().max_by_key(|it| it.heard.last())?.heard.subnet

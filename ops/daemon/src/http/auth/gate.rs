@@ -1,18 +1,21 @@
 //! Checks the token of a call before its handler runs.
 
-use super::callers::Callers;
+use super::callers::{Caller, Callers};
 use super::refusals::RefusedCalls;
 use super::sign_in;
 use super::tokens::{CallerName, CallerPermission};
 use crate::http::error::ApiError;
 use crate::http::port::{self, CallerConnection};
 use crate::process::{events, targets};
+use crate::restore::now;
+use crate::shared_records::SharedRecords;
+use crate::shared_records::audit::Change;
 use axum::Extension;
 use axum::extract::{Request, State};
-use axum::http::header;
+use axum::http::{StatusCode, header};
 use axum::middleware::Next;
 use axum::response::Response;
-use ops_api::tokens::Permission;
+use ops_api::tokens::{Permission, TOKENS_PATH};
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -28,6 +31,7 @@ const LOGGED_PATH_LEN: usize = 100;
 pub(crate) struct Gate {
     pub(crate) callers: Arc<Callers>,
     pub(crate) refusals: Arc<Mutex<RefusedCalls>>,
+    pub(crate) shared: Arc<SharedRecords>,
     pub(crate) permission: Permission,
     /// Callers that are limited to a label may call, too.
     pub(crate) admits_limited: bool,
@@ -50,6 +54,12 @@ pub(crate) async fn admit(
         tokio::time::sleep(NEW_SESSION_DELAY).await;
         admitted = sign_in::admit(&gate.callers, &request, gate.permission);
     }
+    let attempt = match &admitted {
+        Ok(Caller { name, .. }) | Err(ApiError::Forbidden { name, .. }) => {
+            attempted_change(&gate, &request).map(|action| (caller_name(name, &connection), action))
+        }
+        Err(_) => None,
+    };
     let admitted = admitted.and_then(|caller| match &caller.label {
         Some(label) if !gate.admits_limited => Err(ApiError::OutsideLabel {
             label: label.clone(),
@@ -64,16 +74,46 @@ pub(crate) async fn admit(
         Ok(admitted) => admitted,
         Err(refusal) => {
             record_refusal(&gate, &connection, &request, &refusal);
+            audit_failure(&gate, attempt, StatusCode::FORBIDDEN);
             tokio::time::sleep(REFUSAL_DELAY).await;
             return Err(refusal);
         }
     };
     let mut request = request.map(port::with_timeout);
-    let name = CallerName(format!("{} at {}", caller.name, connection.address));
-    request.extensions_mut().insert(name);
+    request.extensions_mut().insert(caller_name(&caller.name, &connection));
     request.extensions_mut().insert(CallerPermission(caller.role));
     request.extensions_mut().insert(caller);
-    Ok(next.run(request).await)
+    let response = next.run(request).await;
+    if !response.status().is_success() {
+        audit_failure(&gate, attempt, response.status());
+    }
+    Ok(response)
+}
+
+fn caller_name(name: &str, connection: &CallerConnection) -> CallerName {
+    CallerName(format!("{name} at {}", connection.address))
+}
+
+fn describe(request: &Request, path: &str) -> String {
+    let path: String = path.chars().take(LOGGED_PATH_LEN).collect();
+    format!("{} {path}", request.method())
+}
+
+/// Describes a request for the audit trail, unless it only reads or previews.
+fn attempted_change(gate: &Gate, request: &Request) -> Option<String> {
+    let uri = request.uri();
+    let is_preview = uri.query().unwrap_or_default().split('&').any(|it| it == "dry_run=true");
+    let is_change = gate.permission > Permission::Read && !request.method().is_safe();
+    // A caller may have given a token's secret instead of its name.
+    let path = if uri.path().starts_with(TOKENS_PATH) { TOKENS_PATH } else { uri.path() };
+    (is_change && !is_preview).then(|| describe(request, path))
+}
+
+/// Handlers log their successful changes, which reach the audit trail from there.
+fn audit_failure(gate: &Gate, attempt: Option<(CallerName, String)>, status: StatusCode) {
+    let Some((CallerName(caller), action)) = attempt else { return };
+    let failure = Some(status.as_u16());
+    gate.shared.record_change(Change { at: now(), caller, action, failure, ..Change::default() });
 }
 
 fn record_refusal(
@@ -87,8 +127,7 @@ fn record_refusal(
     let mut refusals = gate.refusals.lock().unwrap_or_else(PoisonError::into_inner);
     let Some(count) = refusals.add(caller.ip(), Instant::now()) else { return };
     drop(refusals);
-    let path: String = request.uri().path().chars().take(LOGGED_PATH_LEN).collect();
-    let what = format!("{} {path}", request.method());
+    let what = describe(request, request.uri().path());
     tracing::warn!(
         target: targets::API, event = events::ADMIN_REFUSED, %caller, what, reason = %refusal,
         count

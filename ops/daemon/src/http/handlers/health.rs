@@ -1,5 +1,6 @@
 //! `/livez`, `/readyz`, `/metrics`.
 
+use super::problems::{self, Overview};
 use crate::http::openapi::Operation;
 use crate::http::routes::Route;
 use crate::http::state::Api;
@@ -54,7 +55,8 @@ async fn readyz(State(api): State<Api>) -> (StatusCode, String) {
 async fn metrics(State(api): State<Api>) -> impl IntoResponse {
     // Each server exports its own findings, so a scrape waits for no other member.
     let (backend, me) = (api.backend.clone(), api.backend.member.member_id());
-    let (verdict, redundancy) = super::problems::verdict(&api, |server| server == me).await;
+    let findings = problems::ask_servers(&api, |server| server == me).await;
+    let Overview { verdict, redundancy, .. } = problems::assess(&api, &findings).await;
     metrics::show_verdict(&verdict);
     let rendered = tokio::task::spawn_blocking(move || {
         metrics::refresh(&backend, &api.pools, &api.members, &redundancy);

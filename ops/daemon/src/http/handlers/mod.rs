@@ -1,5 +1,7 @@
 //! The handlers of the admin API, by resource.
 
+mod activity;
+mod audit;
 pub(crate) mod cluster;
 pub(crate) mod config;
 mod conflicts;
@@ -11,8 +13,10 @@ mod history;
 mod hosts;
 mod leases;
 pub(crate) mod network;
+pub(crate) mod overview;
 mod problems;
 mod search;
+mod single_sign_on;
 mod subnets;
 mod subscribers;
 mod tokens;
@@ -24,6 +28,8 @@ use super::routes::Route;
 /// Returns the routes of all resources.
 pub(super) fn routes() -> Vec<Route> {
     let resources = [
+        activity::routes(),
+        audit::routes(),
         cluster::routes(),
         config::routes(),
         conflicts::routes(),
@@ -37,6 +43,7 @@ pub(super) fn routes() -> Vec<Route> {
         network::routes(),
         problems::routes(),
         search::routes(),
+        single_sign_on::routes(),
         subnets::routes(),
         subscribers::routes(),
         tokens::routes(),

@@ -1,7 +1,9 @@
 //! `/v1/problems`: gathers the evidence for the verdict on the service.
 
+use super::overview::Freshness;
 use super::{cluster, console};
 use crate::http::openapi::Operation;
+use crate::http::request::Query;
 use crate::http::routes::Route;
 use crate::http::state::{Api, blocking};
 use crate::questions::ServerQuestion;
@@ -10,11 +12,12 @@ use crate::{redundancy, usage6};
 use axum::Json;
 use axum::extract::State;
 use axum::http::{HeaderMap, header};
-use ops_api::cluster::{Member, MemberRole};
+use futures_util::future::join_all;
+use ops_api::cluster::Cluster;
 use ops_api::redundancy::Redundancy;
 use ops_api::tokens::Permission::Read;
 use ops_api::verdict::{PROBLEMS_PATH, Verdict};
-use replication_ledger::MemberId;
+use replication_ledger::{MemberId, Role};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -23,25 +26,58 @@ const POOLS_MAX: usize = 10;
 /// A server that has just stopped must not delay the answer for longer.
 const QUESTION_TIMEOUT: Duration = Duration::from_millis(700);
 
-pub(super) fn routes() -> Vec<Route> {
-    let summary = "Reports whether all clients are being served and lists current problems";
-    vec![Operation::get(PROBLEMS_PATH, summary).returns::<Verdict>().route(Read, show)]
+/// The encoded findings of the servers that have answered, by member ID.
+pub(super) type ServerFindings = BTreeMap<u64, Vec<u8>>;
+
+/// The state of the cluster, and the conclusions drawn from it.
+pub(super) struct Overview {
+    pub(super) cluster: Cluster,
+    pub(super) verdict: Verdict,
+    pub(super) redundancy: Redundancy,
 }
 
-async fn show(State(api): State<Api>, headers: HeaderMap) -> Json<Verdict> {
+pub(super) fn routes() -> Vec<Route> {
+    let summary = "Reports whether all clients are being served and lists current problems";
+    vec![
+        Operation::get(PROBLEMS_PATH, summary)
+            .added_query::<Freshness>()
+            .returns::<Verdict>()
+            .route(Read, show),
+    ]
+}
+
+async fn show(
+    State(api): State<Api>,
+    Query(freshness): Query<Freshness>,
+    headers: HeaderMap,
+) -> Json<Verdict> {
     // Only the console calls without a token, and each of its screens repeats this call.
     if !headers.contains_key(header::AUTHORIZATION) {
         tokio::spawn(console::read_ahead(api.clone()));
     }
+    if let Some(overview) = freshness.cached(&api).await {
+        return Json(overview.verdict.clone());
+    }
     api.coverage.refresh(&api.backend).await;
-    Json(verdict(&api, |_| true).await.0)
+    Json(assess(&api, &ask_servers(&api, |_| true).await).await.verdict)
 }
 
-/// Returns the verdict and the redundancy, with the findings of those servers in contact for which `asks` holds.
-pub(super) async fn verdict(
+/// Fetches the findings of the reachable servers for which `asks` holds.
+pub(super) async fn ask_servers(
     api: &Api,
     asks: impl Fn(MemberId) -> bool + Send,
-) -> (Verdict, Redundancy) {
+) -> ServerFindings {
+    let mut servers = api.backend.status().members;
+    servers.retain(|it| it.role == Role::Server && it.in_contact && asks(it.id));
+    let answers = servers.into_iter().map(|server| async move {
+        let asked = api.backend.ask_one(server.id, &ServerQuestion::Findings);
+        Some((server.id.0, tokio::time::timeout(QUESTION_TIMEOUT, asked).await.ok()?.ok()?))
+    });
+    join_all(answers).await.into_iter().flatten().collect()
+}
+
+/// Judges the service from this member's state and these findings. It asks no other member.
+pub(super) async fn assess(api: &Api, findings: &ServerFindings) -> Overview {
     let shared = api.clone();
     let (cluster, pools, pools6, reports) = blocking(move || {
         let pools6 = usage6::fullest(&shared.backend, POOLS_MAX);
@@ -50,26 +86,25 @@ pub(super) async fn verdict(
         (cluster, console::data::fullest(&shared, POOLS_MAX), pools6, reports)
     })
     .await;
-    let answers = |member: &&Member| member.role == MemberRole::Server && member.contact;
-    let servers: Vec<MemberId> =
-        cluster.members.iter().filter(answers).map(|it| MemberId(it.id)).collect();
-    let mut findings = BTreeMap::new();
-    for server in servers {
-        if asks(server)
-            && let asked = api.backend.ask_one(server, &ServerQuestion::Findings)
-            && let Ok(Ok(answer)) = tokio::time::timeout(QUESTION_TIMEOUT, asked).await
-        {
-            // A server of an earlier release answers nothing.
-            findings.extend(serde_json::from_slice(&answer).ok().map(|found| (server.0, found)));
-        }
-    }
+    // A server of an earlier release answers nothing.
+    let decode = |id| Some((id, serde_json::from_slice(findings.get(&id)?).ok()?));
+    let reachable = cluster.members.iter().filter(|member| member.contact);
+    let findings = reachable.filter_map(|member| decode(member.id)).collect();
     let checked = redundancy::check::judge(&cluster, &reports);
     let (relays, now) = (reports.gaps, api.now().seconds());
     let bootstrap = api.bootstrap.as_ref().and_then(|bootstrap| bootstrap.waits_for());
     let verdict = Verdict {
         redundant: Some(checked.redundant),
         redundancy: Some(checked.headline.clone()),
-        ..judge(&Evidence { cluster, pools, pools6, findings, relays, bootstrap, now })
+        ..judge(&Evidence {
+            cluster: cluster.clone(),
+            pools,
+            pools6,
+            findings,
+            relays,
+            bootstrap,
+            now,
+        })
     };
-    (verdict, checked)
+    Overview { cluster, verdict, redundancy: checked }
 }

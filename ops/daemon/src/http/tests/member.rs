@@ -1,9 +1,10 @@
 //! Real members for the tests of the API, each in a temporary directory.
 
 use super::*;
-use crate::answers;
+use crate::answers::{self, CommonAnswers};
 use crate::feed::console_records::ConsoleRecords;
 use crate::running_member::RunningMember;
+use crate::shared_records::{Run, SharedRecords};
 use crate::tls::admin_certificate::AdminCertificateRenewal;
 use crate::tls::pem;
 use crate::verdict::findings::PacketPath;
@@ -30,6 +31,7 @@ pub(super) struct TestMember {
     pub(super) recent: Arc<RecentClientTable>,
     pub(super) recent6: Arc<RecentClientTable<server_rules::V6>>,
     pub(super) records: Arc<ConsoleRecords>,
+    pub(super) shared: Arc<SharedRecords>,
     pub(super) tokens: Arc<TokenStore>,
     pub(super) runtime: Runtime,
     directory: TempDir,
@@ -95,9 +97,20 @@ impl TestMember {
         });
         let recent = Arc::new(RecentClientTable::new(64));
         let records = Arc::new(ConsoleRecords::new(Arc::default()));
+        let run = Run { started: crate::restore::now(), member: config.id };
+        let shared = Arc::new(SharedRecords::new(run, name.to_owned(), Some(Arc::default())));
         let tokens =
             Arc::new(TokenStore::open(path, None, Arc::new(SystemClock)).expect("it is new"));
-        TestMember { running, recent, recent6: Arc::default(), records, tokens, runtime, directory }
+        TestMember {
+            running,
+            recent,
+            recent6: Arc::default(),
+            records,
+            shared,
+            tokens,
+            runtime,
+            directory,
+        }
     }
 
     /// Makes a cluster. Only its founder answers questions, so other servers show as silent.
@@ -112,9 +125,10 @@ impl TestMember {
             listen: Vec::new(),
             paths: Default::default(),
         };
-        let (url, tokens) = ("https://192.0.2.1:6780", self.tokens.clone());
+        let url = "https://192.0.2.1:6780";
+        let common = CommonAnswers { tokens: self.tokens.clone(), shared: self.shared.clone() };
         self.running.member.on_question(Arc::new(move |question| {
-            answers::answer(&question, &path, &running, &records, url, &tokens).into()
+            answers::answer(&question, &path, &running, &records, url, &common).into()
         }));
         self.runtime.block_on(self.running.init()).expect("it has no cluster yet");
         self.wait_for(Mode::Quorum);

@@ -7,17 +7,20 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use utoipa::openapi::HttpMethod;
 
-/// Calls that are about the whole configuration, the members or the time. Events and metrics are
+/// Calls about both families, the configuration, the members or the time. Events and metrics are
 /// compared separately.
-const SHARED: [&str; 8] = [
+const SHARED: [&str; 11] = [
     "/metrics",
+    "/v1/activity",
     "/v1/cluster",
     "/v1/config",
     "/v1/events",
     "/v1/problems",
+    "/v1/search/all-leases",
     "/v1/series",
     "/v1/subscribers",
     "/v1/tokens",
+    "/v1/utilization",
 ];
 
 /// Calls with the keys that the clients have in both families.

@@ -57,6 +57,8 @@ fn all_lists_have_one_shape() {
             "leases6",
             "lacking",
             "redundant",
+            "points",
+            "month",
         ];
         let is_thing = is_thing.iter().any(|key| properties.get(key).is_some());
         assert!(is_page || is_thing || lists.count() == 0, "{path}: {properties}");

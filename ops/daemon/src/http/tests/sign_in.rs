@@ -130,7 +130,10 @@ fn replies_and_consoles_are_listed_for_each_server() {
     assert_eq!(answered, [(1, true), (2, false)]);
     let consoles = r#"{"items":[{"member":1,"url":"https://192.0.2.1:6780"},{"member":2,"url":null}],"next":null}"#;
     assert_eq!(called.get("/v1/cluster/consoles"), (200, consoles.to_owned()));
-    assert_eq!(called.get("/v1/cluster/events"), (200, r#"{"items":[],"next":null}"#.to_owned()));
+    assert_eq!(
+        called.get("/v1/cluster/events"),
+        (200, r#"{"items":[],"next":null,"since":null}"#.to_owned())
+    );
 }
 
 #[test]

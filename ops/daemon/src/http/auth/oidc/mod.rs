@@ -64,6 +64,10 @@ impl SingleSignOn {
         }))
     }
 
+    pub(crate) fn provider(&self) -> &Provider {
+        &self.provider
+    }
+
     pub(super) fn redirect_uri(&self) -> &str {
         self.provider.redirect_uri()
     }

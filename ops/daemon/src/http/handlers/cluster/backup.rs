@@ -66,6 +66,7 @@ async fn record(
     let (data_dir, seconds) = (api.data_dir.clone(), api.now().seconds());
     let recorded = blocking(move || last_backup::record(&data_dir, kind, seconds)).await;
     recorded.map_err(|source| ApiError::NotRecorded { source })?;
+    api.shared.record_backup(seconds);
     Ok(StatusCode::NO_CONTENT)
 }
 

@@ -6,9 +6,11 @@ mod partner_down;
 mod redundancy;
 mod rejoin;
 mod status;
+mod timeline;
 
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
+use crate::http::handlers::overview::Freshness;
 use crate::http::openapi::{CHANGE, MEMBERSHIP, Operation};
 use crate::http::request::{Body, Query};
 use crate::http::routes::Route;
@@ -49,6 +51,7 @@ struct TokenQuery {
 pub(super) fn routes() -> Vec<Route> {
     let own = vec![
         Operation::get(CLUSTER_PATH, "Shows the status of the cluster and its members")
+            .added_query::<Freshness>()
             .returns::<Cluster>()
             .route(Read, show),
         Operation::post(
@@ -111,19 +114,23 @@ pub(super) fn routes() -> Vec<Route> {
         redundancy::routes(),
         rejoin::routes(),
         backup::routes(),
+        timeline::routes(),
     ]
     .into_iter()
     .flatten()
     .collect()
 }
 
-async fn show(State(api): State<Api>) -> Json<Cluster> {
-    Json(shown(&api))
+async fn show(State(api): State<Api>, Query(freshness): Query<Freshness>) -> Json<Cluster> {
+    Json(match freshness.cached(&api).await {
+        Some(overview) => overview.cluster.clone(),
+        None => shown(&api),
+    })
 }
 
 pub(crate) fn shown(api: &Api) -> Cluster {
     let status = api.backend.status();
-    api.backend.read(|view| {
+    let mut cluster = api.backend.read(|view| {
         let globals = view.globals();
         let free = |member| {
             let pools = globals.settings.pools();
@@ -132,7 +139,12 @@ pub(crate) fn shown(api: &Api) -> Cluster {
         let certificates = all_certificates(globals, status.me, api.certificates.list());
         let needs_id = status.cluster.is_none() && api.rejoin.lets_cluster_choose();
         Cluster { certificates, needs_id, ..from_status(&status, globals, free) }
-    })
+    });
+    cluster.last_backup = api.shared.last_backup();
+    for member in cluster.members.iter_mut().filter(|member| member.contact) {
+        member.uptime_seconds = api.shared.uptime_seconds(MemberId(member.id));
+    }
+    cluster
 }
 
 async fn address(
@@ -154,7 +166,7 @@ async fn address(
         target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0, what,
         member, address
     );
-    Ok(show(State(api)).await)
+    Ok(Json(shown(&api)))
 }
 
 async fn init(
@@ -175,7 +187,7 @@ async fn init(
         target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0,
         what = "cluster init"
     );
-    Ok(show(State(api)).await)
+    Ok(Json(shown(&api)))
 }
 
 async fn token(
@@ -206,7 +218,7 @@ async fn join(
         target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0,
         what = "cluster join", peer
     );
-    let Json(cluster) = show(State(api)).await;
+    let cluster = shown(&api);
     let handed_over = handed_over
         .map(|handed| HandedOver { records: handed.records, conflicts: handed.conflicts });
     Ok(Json(Joined { cluster, handed_over }))
@@ -253,7 +265,7 @@ async fn drain(
         target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0, what,
         %member
     );
-    Ok(show(State(api)).await)
+    Ok(Json(shown(&api)))
 }
 
 async fn undrain(
@@ -268,7 +280,7 @@ async fn undrain(
         target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0, what,
         %member
     );
-    Ok(show(State(api)).await)
+    Ok(Json(shown(&api)))
 }
 
 /// Returns the member that the body names, or this member if it names none.
@@ -294,7 +306,7 @@ async fn remove(
         target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0, what,
         %member
     );
-    Ok(show(State(api)).await)
+    Ok(Json(shown(&api)))
 }
 
 async fn legacy_output(
@@ -309,5 +321,5 @@ async fn legacy_output(
         target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0,
         what = "cluster legacy-output", enabled
     );
-    Ok(show(State(api)).await)
+    Ok(Json(shown(&api)))
 }

@@ -37,6 +37,8 @@ pub(crate) fn from_status(
             unreached_from: member.unreached_from.iter().map(|from| from.0).collect(),
             settled_index: member.settled_index,
             lag_entries: measurements.lag_entries,
+            replication_lag_entries: measurements.replication_lag_entries,
+            uptime_seconds: None,
             clock_skew_seconds: measurements.clock_skew_seconds,
             round_trip_seconds: measurements.round_trip_seconds,
             slow_link_bits_per_second: member.slow_link_bits_per_second,
@@ -82,6 +84,7 @@ pub(crate) fn from_status(
         waits: crate::waits::of_cluster(status, globals),
         removal_wait_seconds: removal_wait_seconds(globals),
         next_id: globals.members.keys().map(|id| id.0).max().unwrap_or(0) + 1,
+        last_backup: None,
         needs_id: false,
         certificates: Vec::new(),
     }

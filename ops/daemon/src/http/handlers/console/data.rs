@@ -1,4 +1,4 @@
-//! `/v1/series`, `/v1/pools` and `/v1/cluster/events`: the member's records for the console.
+//! `/v1/series`, `/v1/pools` and `/v1/cluster/consoles`: the member's records for the console.
 
 use crate::feed::console_records::{ConsoleRecords, free_addresses};
 use crate::http::openapi::Operation;
@@ -8,8 +8,8 @@ use crate::http::state::{Api, blocking};
 use axum::Json;
 use axum::extract::State;
 use ops_api::console::{
-    CLUSTER_EVENTS_PATH, CONSOLES_PATH, ClusterEventPage, Console, ConsolePage, POOLS_PATH,
-    PoolTrend, PoolTrendPage, ReplyInterval, ReplySeries, ReplySeriesPage, SERIES_PATH,
+    CONSOLES_PATH, Console, ConsolePage, POOLS_PATH, PoolTrend, PoolTrendPage, ReplyInterval,
+    ReplySeries, ReplySeriesPage, SERIES_PATH,
 };
 use ops_api::tokens::Permission::Read;
 use ops_config::vpn_text;
@@ -37,9 +37,6 @@ struct PoolQuery {
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::get(CLUSTER_EVENTS_PATH, "Lists recent cluster events, newest first")
-            .returns::<ClusterEventPage>()
-            .route(Read, events),
         Operation::get(CONSOLES_PATH, "Lists each member's console URL")
             .returns::<ConsolePage>()
             .route(Read, consoles),
@@ -83,10 +80,6 @@ async fn consoles(State(api): State<Api>) -> Json<ConsolePage> {
         url: url.ok().and_then(|url| String::from_utf8(url).ok()).filter(|url| !url.is_empty()),
     });
     Json(ConsolePage { items: items.collect(), next: None })
-}
-
-async fn events(State(api): State<Api>) -> Json<ClusterEventPage> {
-    Json(ClusterEventPage { items: api.records.events(), next: None })
 }
 
 async fn pools(State(api): State<Api>, Query(query): Query<PoolQuery>) -> Json<PoolTrendPage> {

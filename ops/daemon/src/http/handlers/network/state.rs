@@ -19,6 +19,7 @@ pub(crate) struct NetworkState {
     objects: Cache<NetworkObjects>,
     objects6: Cache<NetworkObjects>,
     option_names: Cache<Vec<OptionName>>,
+    option_names6: Cache<Vec<OptionName>>,
     /// Held during a change, so that the callers of one member do not overtake each other.
     pub(super) turn: Mutex<()>,
 }
@@ -34,6 +35,11 @@ pub(crate) async fn objects(api: &Api, family: Family) -> Result<Arc<NetworkObje
 /// Returns the options that can be set by name, including those that the text defines.
 pub(crate) async fn option_names(api: &Api) -> Result<Arc<Vec<OptionName>>, ApiError> {
     cached(api, &api.network.option_names, |text| Ok(ops_config::option_names(text))).await
+}
+
+/// Returns the same for DHCPv6.
+pub(crate) async fn option_names6(api: &Api) -> Result<Arc<Vec<OptionName>>, ApiError> {
+    cached(api, &api.network.option_names6, |text| Ok(ops_config::option_names6(text))).await
 }
 
 async fn cached<T: Send + Sync + 'static>(

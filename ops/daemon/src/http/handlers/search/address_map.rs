@@ -8,10 +8,10 @@ use crate::http::state::{Api, blocking};
 use crate::usage::SCAN_LEN;
 use axum::Json;
 use axum::extract::State;
-use ops_api::search::{ADDRESS_MAP_PATH, AddressCell, AddressCellPage};
+use ops_api::search::{ADDRESS_MAP_PATH, AddressCell, AddressCellPage, AddressCounts};
 use ops_api::tokens::Permission::Read;
 use ops_config::value;
-use ops_console::address_map::{AddressMap, AddressUse};
+use ops_console::address_map::{AddressMap, AddressUse, Counts};
 use replication_ledger::{
     AddressRange, BindingState, LedgerView, VpnNumber, VpnRange, reserved_in,
 };
@@ -65,19 +65,9 @@ fn count(api: &Api, query: &MapQuery) -> Result<AddressCellPage, ApiError> {
         let last = Ipv4Addr::from(first.saturating_add(SCAN_LEN as u32 - 1)).min(range.last);
         api.backend.read(|view| mark(&mut map, view, range.part(first.into(), last), &pools));
     }
-    let items = map.cells().map(|(first, counts)| {
-        let of = |used: AddressUse| counts[used as usize];
-        AddressCell {
-            first: first.into(),
-            leased: of(AddressUse::Leased),
-            reserved_leased: of(AddressUse::ReservedLeased),
-            reserved: of(AddressUse::Reserved),
-            declined: of(AddressUse::Declined),
-            ended: of(AddressUse::Ended),
-            unused: of(AddressUse::Unused),
-            outside: of(AddressUse::Outside),
-        }
-    });
+    let items = map
+        .cells()
+        .map(|(first, counts)| AddressCell { first: first.into(), counts: named(counts) });
     Ok(AddressCellPage { items: items.collect(), next: None, cell_size: map.cell_size() })
 }
 
@@ -97,17 +87,36 @@ fn mark(
         reserved_in(&view.globals().settings, view.hosts(), range).collect();
     let bindings = view.bindings_from(range.first_address());
     for binding in bindings.take_while(|binding| range.contains(binding.address)) {
-        let used = match (binding.state, reserved.remove(&binding.address)) {
-            (BindingState::Active, true) => AddressUse::ReservedLeased,
-            (BindingState::Active, false) => AddressUse::Leased,
-            (BindingState::Declined, _) => AddressUse::Declined,
-            (_, true) => AddressUse::Reserved,
-            (BindingState::Free, false) => continue,
-            (_, false) => AddressUse::Ended,
-        };
-        mark(binding.address.ip, used);
+        if let Some(used) = use_of(binding.state, reserved.remove(&binding.address)) {
+            mark(binding.address.ip, used);
+        }
     }
     for address in reserved {
         mark(address.ip, AddressUse::Reserved);
+    }
+}
+
+/// Classifies an address that has a lease record. Returns `None` if it is unused.
+pub(super) fn use_of(state: BindingState, is_reserved: bool) -> Option<AddressUse> {
+    Some(match (state, is_reserved) {
+        (BindingState::Active, true) => AddressUse::ReservedLeased,
+        (BindingState::Active, false) => AddressUse::Leased,
+        (BindingState::Declined, _) => AddressUse::Declined,
+        (_, true) => AddressUse::Reserved,
+        (BindingState::Free, false) => return None,
+        (_, false) => AddressUse::Ended,
+    })
+}
+
+pub(super) fn named(counts: &Counts) -> AddressCounts {
+    let of = |used: AddressUse| counts[used as usize];
+    AddressCounts {
+        leased: of(AddressUse::Leased),
+        reserved_leased: of(AddressUse::ReservedLeased),
+        reserved: of(AddressUse::Reserved),
+        declined: of(AddressUse::Declined),
+        ended: of(AddressUse::Ended),
+        unused: of(AddressUse::Unused),
+        outside: of(AddressUse::Outside),
     }
 }

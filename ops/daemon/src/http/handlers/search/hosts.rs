@@ -6,6 +6,7 @@ use crate::http::openapi::Operation;
 use crate::http::request::Query;
 use crate::http::routes::Route;
 use crate::http::state::{Api, blocking};
+use crate::inventory::cidr::Cidr;
 use crate::usage::SCAN_LEN;
 use axum::Json;
 use axum::extract::State;
@@ -15,7 +16,7 @@ use ops_config::host_entry;
 use ops_console::makers::Makers;
 use ops_console::ranking::push_text;
 use ops_console::terms::Term;
-use replication_ledger::{Host, LedgerView, Prefix, ReservationKey};
+use replication_ledger::{Host, LedgerView, ReservationKey};
 use serde::Deserialize;
 use std::sync::Arc;
 use utoipa::{IntoParams, ToSchema};
@@ -28,7 +29,7 @@ struct HostSearch {
     /// host name, boot file, classes, labels or note.
     text: String,
     /// Return only hosts that have an address within this prefix or are restricted to a subnet
-    /// within it.
+    /// within it. The prefix may be IPv4 or IPv6.
     subnet: Option<String>,
     /// Return only hosts in this VPN. An empty value selects the global address space. By default,
     /// all VPNs are included.
@@ -73,7 +74,7 @@ pub(super) fn route() -> Route {
 fn search(api: &Api, query: &HostSearch) -> Result<FoundHostPage, ApiError> {
     let makers = crate::makers::installed();
     let terms = super::words(&query.text, &makers)?;
-    let subnet = super::prefix("subnet", query.subnet.as_deref())?;
+    let subnet = super::cidr("subnet", query.subnet.as_deref())?;
     let vpn = super::vpn(api, query.vpn.as_deref())?;
     let mut ranking = super::ranking(query.after.as_deref(), query.descending, query.limit)?;
     let is_wanted = |host: &&Arc<Host>| {
@@ -105,9 +106,14 @@ fn search(api: &Api, query: &HostSearch) -> Result<FoundHostPage, ApiError> {
     Ok(FoundHostPage { items, next: super::cursor(page.next), total: page.total })
 }
 
-fn is_in(host: &Host, prefix: Prefix) -> bool {
-    host.subnet.is_some_and(|own| own.len >= prefix.len && prefix.contains(own.address))
-        || host.addresses.iter().any(|address| prefix.contains(*address))
+fn is_in(host: &Host, prefix: Cidr) -> bool {
+    match prefix {
+        Cidr::V4(prefix) => {
+            host.subnet.is_some_and(|own| own.len >= prefix.len && prefix.contains(own.address))
+                || host.addresses.iter().any(|address| prefix.contains(*address))
+        }
+        Cidr::V6(prefix) => host.leases6().chain(host.subnet6()).any(|own| prefix.covers(&own)),
+    }
 }
 
 fn octets_of(key: &ReservationKey) -> &[u8] {
@@ -134,6 +140,7 @@ fn has(host: &Host, term: &Term, makers: &Makers) -> bool {
         || host.labels.iter().any(|label| term.is_in_text(label.as_bytes()))
         || host.addresses.iter().any(|address| term.is_in_address(*address))
         || host.leases6().any(|lease| term.is_in_text(lease.to_string().as_bytes()))
+        || host.leases6().any(|lease| term.overlaps(lease.address.into(), lease.len))
         || host.keys.iter().any(has_key)
 }
 
@@ -144,7 +151,10 @@ fn write_key(key: &mut Vec<u8>, order: HostOrder, host: &Host) {
     match order {
         HostOrder::Name => push_text(key, host.name.as_bytes()),
         HostOrder::Key => key.extend(host.keys.first().map(octets_of).unwrap_or_default()),
-        HostOrder::Address => key.extend(host.addresses.first().map_or([0xff; 4], |a| a.octets())),
+        HostOrder::Address => {
+            key.extend(host.addresses.first().map_or([0xff; 4], |a| a.octets()));
+            key.extend(host.leases6().next().map_or([0xff; 16], |it| it.address.octets()));
+        }
         HostOrder::BootFile => push_text(key, host.boot.file.as_bytes()),
         HostOrder::Class => push_text(key, host.classes.first().map_or(&[], |it| it.as_bytes())),
         HostOrder::Note => {

@@ -1,30 +1,24 @@
 //! `GET /v1/search/leases`: leases with some words, in any order.
 
+use super::lease_filter::LeaseFilter;
+use super::lease_scan::{LeaseScan, LeaseSort};
 use crate::http::error::ApiError;
 use crate::http::openapi::Operation;
 use crate::http::request::Query;
 use crate::http::routes::Route;
 use crate::http::state::{Api, blocking};
-use crate::running_member::RunningMember;
-use crate::usage::{SCAN_LEN, following, next_space};
+use crate::inventory::cidr::Cidr;
 use axum::Json;
 use axum::extract::State;
+use ops_api::lease_summary::LeaseKind;
 use ops_api::leases::Lease;
 use ops_api::search::{FoundLease, FoundLeasePage, SEARCH_LEASES_PATH};
 use ops_api::tokens::Permission::Read;
 use ops_config::value::readable_text;
 use ops_console::makers::Makers;
-use ops_console::ranking::push_text;
-use ops_console::terms::Term;
-use replication_ledger::{
-    Binding, BindingState, LedgerView, Prefix, Reserved, Timestamp, VpnAddress, VpnNumber,
-};
+use replication_ledger::{Binding, LedgerView, Reserved, Timestamp};
 use serde::Deserialize;
-use std::net::Ipv4Addr;
 use utoipa::{IntoParams, ToSchema};
-
-/// The codes of Circuit ID, Remote ID and Subscriber-ID in option 82.
-const SUB_OPTIONS: [u8; 3] = [1, 2, 6];
 
 /// The query parameters.
 #[derive(Debug, Default, Deserialize, IntoParams)]
@@ -64,6 +58,20 @@ enum LeaseOrder {
     Expires,
 }
 
+impl From<LeaseOrder> for LeaseSort {
+    fn from(order: LeaseOrder) -> LeaseSort {
+        match order {
+            LeaseOrder::Ip => LeaseSort::Address,
+            LeaseOrder::Hostname => LeaseSort::Hostname,
+            LeaseOrder::Mac => LeaseSort::Mac,
+            LeaseOrder::Maker => LeaseSort::Vendor,
+            LeaseOrder::VendorClass => LeaseSort::VendorClass,
+            LeaseOrder::State => LeaseSort::State,
+            LeaseOrder::Expires => LeaseSort::Expires,
+        }
+    }
+}
+
 pub(super) fn route() -> Route {
     Operation::get(SEARCH_LEASES_PATH, "Searches and sorts the leases")
         .query::<LeaseSearch>()
@@ -76,96 +84,42 @@ pub(super) fn route() -> Route {
 
 fn search(api: &Api, query: &LeaseSearch) -> Result<FoundLeasePage, ApiError> {
     let makers = crate::makers::installed();
-    let terms = super::words(&query.text, &makers)?;
-    let subnet = super::prefix("subnet", query.subnet.as_deref())?;
-    let vpn = super::vpn(api, query.vpn.as_deref())?;
-    let mut ranking = super::ranking(query.after.as_deref(), query.descending, query.limit)?;
-    let mut key = Vec::new();
-    scan(&api.backend, vpn, subnet, |binding| {
-        if (!query.active || binding.state == BindingState::Active)
-            && terms.iter().all(|term| has(binding, term, &makers))
-        {
-            write_key(&mut key, query.sort.unwrap_or(LeaseOrder::Ip), binding, &makers);
-            ranking.offer(&key, || binding.address);
-        }
-    });
-    let (page, now) = (ranking.finish(), api.now());
-    let mut items = Vec::new();
-    for addresses in page.rows.chunks(SCAN_LEN) {
-        api.backend.read(|view| {
-            let bindings = addresses.iter().filter_map(|address| view.binding(*address));
-            items.extend(bindings.map(|binding| found(binding, view, &makers, now)));
-        });
-    }
-    Ok(FoundLeasePage { items, next: super::cursor(page.next), total: page.total })
+    let filter = LeaseFilter {
+        makers: &makers,
+        terms: super::words(&query.text, &makers)?,
+        kind: Some(LeaseKind::Ipv4),
+        subnet: super::prefix("subnet", query.subnet.as_deref())?.map(Cidr::V4),
+        vpn: super::vpn(api, query.vpn.as_deref())?,
+        prefix_pool: None,
+        only_active: query.active,
+    };
+    let (sort, now) = (query.sort.map(LeaseSort::from), api.now());
+    let scan = LeaseScan { filter, sort, is_descending: query.descending, needs_exact_total: true };
+    let page = scan.page(api, query.after.as_deref(), query.limit, |binding, view| {
+        found(binding, view, &makers, now)
+    })?;
+    Ok(FoundLeasePage { items: page.rows, next: super::cursor(page.next), total: page.total })
 }
 
-/// Visits the bindings of a prefix, in one VPN or in all.
-fn scan(
-    backend: &RunningMember,
-    vpn: Option<VpnNumber>,
-    subnet: Option<Prefix>,
-    mut visit: impl FnMut(&Binding),
-) {
-    let range = subnet.unwrap_or(Prefix { address: Ipv4Addr::UNSPECIFIED, len: 0 }).range();
-    let start = |vpn| VpnAddress { vpn, ip: range.first };
-    let mut next = Some(start(vpn.unwrap_or(VpnNumber::GLOBAL)));
-    while let Some(from) = next {
-        next = backend.read(|view| {
-            let mut last = None;
-            for binding in view.bindings_from(from).take(SCAN_LEN) {
-                let address = binding.address;
-                if vpn.is_some_and(|vpn| vpn != address.vpn) {
-                    return None;
-                } else if !binding.is_ipv4() {
-                    return next_space(address);
-                } else if address.ip < range.first {
-                    return Some(start(address.vpn));
-                } else if address.ip > range.last {
-                    return address.vpn.0.checked_add(1).map(|next| start(VpnNumber(next)));
-                }
-                visit(binding);
-                last = Some(address);
-            }
-            last.and_then(following)
-        });
-    }
-}
-
-fn has(binding: &Binding, term: &Term, makers: &Makers) -> bool {
-    let sub_options = SUB_OPTIONS.into_iter().filter_map(|code| binding.relay_sub_option(code));
-    term.is_in_text(binding.details.host_name())
-        || term.is_in_text(binding.details.vendor_class_identifier())
-        || term.is_in_hardware(binding.hardware.octets(), makers)
-        || term.is_in_address(binding.address.ip)
-        || sub_options.chain(binding.client.identifier()).any(|id| term.is_in_identifier(id))
-}
-
-fn write_key(key: &mut Vec<u8>, order: LeaseOrder, binding: &Binding, makers: &Makers) {
-    key.clear();
-    let hardware = binding.hardware.octets();
-    match order {
-        LeaseOrder::Ip => {}
-        LeaseOrder::Hostname => push_text(key, binding.details.host_name()),
-        LeaseOrder::Mac => key.extend(hardware),
-        LeaseOrder::Maker => push_text(key, makers.of(hardware).unwrap_or_default().as_bytes()),
-        LeaseOrder::VendorClass => push_text(key, binding.details.vendor_class_identifier()),
-        LeaseOrder::State => push_text(key, binding.state.as_str().as_bytes()),
-        LeaseOrder::Expires => key.extend(binding.until.0.to_be_bytes()),
-    }
-    key.extend(binding.address.to_bits().to_be_bytes());
-}
-
-fn found(binding: &Binding, view: &impl LedgerView, makers: &Makers, now: Timestamp) -> FoundLease {
+pub(super) fn found(
+    binding: &Binding,
+    view: &impl LedgerView,
+    makers: &Makers,
+    now: Timestamp,
+) -> FoundLease {
     let reserved = Reserved::of(view, binding.address);
     FoundLease {
         lease: Lease::from_binding(binding, view, now),
         maker: makers.of(binding.hardware.octets()).map(str::to_owned),
         vendor_class: readable_text(binding.details.vendor_class_identifier()),
         reserved: reserved.is_some(),
-        host: match reserved {
-            Some(Reserved::Host(host)) => Some(host.name.to_string()),
-            _ => None,
-        },
+        host: reserved.and_then(host_name),
+    }
+}
+
+pub(super) fn host_name(reserved: Reserved<'_>) -> Option<String> {
+    match reserved {
+        Reserved::Host(host) => Some(host.name.to_string()),
+        _ => None,
     }
 }

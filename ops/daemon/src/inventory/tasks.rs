@@ -1,0 +1,57 @@
+//! The background tasks that update the inventory and save its trends.
+
+use super::trend::MINUTE;
+use super::{Inventory, lock, trend_file};
+use crate::http::state::blocking;
+use crate::restore;
+use crate::running_member::RunningMember;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::Notify;
+
+const TICK: Duration = Duration::from_secs(2);
+
+/// Runs until it is aborted. Measuring continues even if the disk hangs.
+pub(crate) async fn run(inventory: Arc<Inventory>, running: RunningMember, data_dir: PathBuf) {
+    let unsaved = Notify::new();
+    tokio::join!(measure(&inventory, &running, &unsaved), persist(&inventory, &data_dir, &unsaved));
+}
+
+async fn measure(inventory: &Arc<Inventory>, running: &RunningMember, unsaved: &Notify) {
+    let mut recorded_at = 0;
+    loop {
+        tokio::time::sleep(TICK).await;
+        let now = restore::now().seconds();
+        let is_due = now.abs_diff(recorded_at) >= MINUTE && running.incomplete().is_none();
+        let (shared, running) = (Arc::clone(inventory), running.clone());
+        let snapshot = blocking(move || {
+            let counts = shared.counts.latest();
+            // The periodic recount covers new subnets, and leases granted without a quorum.
+            if is_due || counts.is_none_or(|it| running.read(|view| it.is_outdated(view))) {
+                shared.recount(&running);
+            }
+            is_due.then(|| shared.utilization(&running, now))
+        });
+        if let Some(snapshot) = snapshot.await.filter(|it| it.revision > 0) {
+            recorded_at = snapshot.at;
+            if inventory.record(&snapshot) {
+                unsaved.notify_one();
+            }
+        }
+    }
+}
+
+async fn persist(inventory: &Inventory, data_dir: &Path, unsaved: &Notify) {
+    let directory = data_dir.to_owned();
+    for (id, days) in blocking(move || trend_file::read(&directory)).await.unwrap_or_default() {
+        lock(&inventory.trends).entry(id).or_default().days = days;
+    }
+    loop {
+        unsaved.notified().await;
+        let samples =
+            lock(&inventory.trends).iter().map(|(id, it)| (*id, it.days.clone())).collect();
+        let directory = data_dir.to_owned();
+        blocking(move || trend_file::write(&directory, &samples)).await;
+    }
+}
