@@ -12,6 +12,22 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         noticed: Noticed::Test(&["--package", "replication-raft", "--lib", "is_no_second_cluster"]),
     },
     Mutation {
+        name: "DrillStopsProduction",
+        breaks: "AV-E3: a restore drill stops an IPv6-only cluster before it serves clients itself",
+        file: "replication/raft/src/recovery/restore_notice.rs",
+        text: "globals.settings.subnets.is_empty()",
+        by: "false",
+        noticed: Noticed::Test(&["--package", "replication-raft", "--lib", "a_drill_stops_nobody"]),
+    },
+    Mutation {
+        name: "HostLifetimeStays",
+        breaks: "AV-S8: the wait follows lifetimes that no host has any more",
+        file: "replication/ledger/src/apply/hosts.rs",
+        text: "FALLS_SINCE: Version = Version(8)",
+        by: "FALLS_SINCE: Version = Version(9)",
+        noticed: Noticed::Test(&["--package", "server-rules", "longest_lifetime_of_hosts_falls"]),
+    },
+    Mutation {
         name: "DamagedMajorityTrusted",
         breaks: "AV-F4: a damaged majority continues without the waits",
         file: "replication/raft/src/repair/survey.rs",

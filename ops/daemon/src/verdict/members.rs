@@ -116,7 +116,8 @@ fn second_cluster(evidence: &Evidence) -> Option<ServiceProblem> {
         "Shut down the cluster that should not be serving clients (for example, one that was \
          created to test a backup). To keep a restored cluster that has not resumed service yet, \
          run `leasehold cluster resume` on the restored member; the original members will then \
-         stop serving clients.",
+         stop serving clients. This also happens automatically when the restored member's wait \
+         ends.",
     ))
 }
 

@@ -26,7 +26,7 @@ use crate::peers::credentials::{Credentials, is_signed};
 use crate::peers::transport::{Lineage, kind};
 use bytes::Bytes;
 use openraft::AsyncRuntime;
-use replication_ledger::{LedgerView, MemberId, VpnNumber, renews_only_its_own};
+use replication_ledger::{Globals, LedgerView, MemberId, unseen_until};
 use replication_member::{Event, ReplacedReason};
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
@@ -88,6 +88,14 @@ fn signed_octets(lineage: Lineage) -> Bytes {
     })
 }
 
+/// True until a restored member serves one of its address families. The IPv4 wait ends first
+/// (AV-S8), but its end changes nothing in a cluster without IPv4 subnets.
+fn ignores_all_clients(globals: &Globals) -> bool {
+    let is_ipv6_only = globals.settings.subnets.is_empty();
+    let recovery = globals.assertion.and_then(|assertion| assertion.lossy);
+    recovery.is_some_and(|it| it.authority_over) && unseen_until(globals, is_ipv6_only).is_some()
+}
+
 impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     /// Task: sends the notice of a restore to the members that it replaces.
     pub(crate) async fn notify_former_members(self: Arc<Self>) {
@@ -129,7 +137,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         if self.is_replaced() {
             return self.others().into_iter().map(|(member, node)| (member.0, node)).collect();
         }
-        let is_waiting = renews_only_its_own(self.ledger.view().globals(), VpnNumber::GLOBAL);
+        let is_waiting = ignores_all_clients(self.ledger.view().globals());
         if is_waiting { FormerMembers::new() } else { former.clone() }
     }
 
@@ -182,6 +190,33 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
 mod tests {
     use super::*;
     use crate::error::ClusterId;
+    use replication_ledger::{Assertion, LossyRecovery, Prefix, Subnet, Timestamp};
+
+    // proves [AV-E3]
+    #[test]
+    fn a_drill_stops_nobody_until_it_serves_a_configured_family() {
+        let assertion = Some(Assertion {
+            at: Timestamp::from_seconds(0),
+            index: 1,
+            survivor: MemberId(3),
+            known_index: 0,
+            lossy: Some(LossyRecovery { lease_seconds_max: 100, authority_over: true }),
+            wait_until: Timestamp::from_seconds(100),
+            lacks_entries: true,
+            ipv6_wait_until: Timestamp::from_seconds(200),
+        });
+        let mut globals = Globals { assertion, ..Globals::default() };
+        let over_time = |globals: &mut Globals| {
+            [50, 150, 250].map(|seconds| {
+                globals.log_time.at = Timestamp::from_seconds(seconds);
+                ignores_all_clients(globals)
+            })
+        };
+        assert_eq!(over_time(&mut globals), [true, true, false]);
+        let prefix = Prefix { address: [10, 0, 0, 0].into(), len: 24 };
+        globals.settings.subnets.push(Subnet::new(prefix));
+        assert_eq!(over_time(&mut globals), [true, false, false]);
+    }
 
     #[test]
     fn a_notice_is_signed_for_one_lineage() {
