@@ -221,6 +221,16 @@ pub enum ReplicationError {
         /// The member that answers.
         member: MemberId,
     },
+    /// A member of the cluster that was to be restored still answers.
+    #[error(
+        "member {member} is still reachable, so the backup was not restored. To test the backup, \
+         use a machine that cannot reach the cluster. To replace the cluster, stop all of its \
+         members first"
+    )]
+    ClusterStillRuns {
+        /// The member that answers.
+        member: MemberId,
+    },
     /// The partner-down case is not the one that the operator confirmed.
     #[error(
         "the cluster state has changed since the confirmation prompt was displayed; run the \

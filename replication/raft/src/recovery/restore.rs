@@ -212,7 +212,7 @@ fn refuse_if_one_answers(
             Err(_) => false,
         };
         if answers {
-            return Err(ReplicationError::StillAnswers { member });
+            return Err(ReplicationError::ClusterStillRuns { member });
         }
     }
     Ok(())
@@ -224,7 +224,7 @@ fn refuse_if_one_listens(former: &FormerMembers) -> Result<(), ReplicationError>
     let accepts = |address| TcpStream::connect_timeout(&address, limits::LAST_CALL_TIMEOUT).is_ok();
     for (member, node) in former {
         if node.address.to_socket_addrs().into_iter().flatten().any(accepts) {
-            return Err(ReplicationError::StillAnswers { member: MemberId(*member) });
+            return Err(ReplicationError::ClusterStillRuns { member: MemberId(*member) });
         }
     }
     Ok(())
