@@ -115,7 +115,7 @@ impl<'a> PrefixPools<'a> {
             }
             if !used.contains(&position) {
                 item.warn(format!(
-                    "this pool is unused until a subnet lists {} in `prefix_pools`",
+                    "this pool delegates no new prefixes until a subnet lists {} in `prefix_pools`",
                     pool.name
                 ));
             }
