@@ -52,7 +52,8 @@ pub(crate) fn router(api: Api) -> Router {
             None => handler
                 .route_layer(map_request(async |request: Request| request.map(port::with_timeout))),
         };
-        router = router.route(operation.path, handler);
+        // A file's path may contain slashes, which OpenAPI has no notation for.
+        router = router.route(&operation.path.replace("{file}", "{*file}"), handler);
     }
     router
         .method_not_allowed_fallback(no_method)

@@ -39,21 +39,21 @@ async fn file(Path(name): Path<String>, headers: HeaderMap) -> Result<Response, 
 /// Sends a file, unless the browser has it already.
 fn send(name: &str, headers: &HeaderMap) -> Result<Response, ApiError> {
     let not_found = || ApiError::NotFound { what: format!("console file `{name}`") };
-    let File { content_type, text, tag } = files::find(name).ok_or_else(not_found)?;
+    let File { content_type, text, cache_control } = files::find(name).ok_or_else(not_found)?;
+    let tag = files::etag();
     let known = headers.get(header::IF_NONE_MATCH).and_then(|value| value.to_str().ok());
     let is_known = known.is_some_and(|known| known.split(',').any(|one| one.trim() == tag));
     let fixed = [
-        (header::CONTENT_TYPE, *content_type),
-        (header::ETAG, tag),
-        // The browser asks each time, so that it uses the new files immediately after an upgrade.
-        (header::CACHE_CONTROL, "no-cache"),
+        (header::CONTENT_TYPE, content_type),
+        (header::ETAG, &tag),
+        (header::CACHE_CONTROL, cache_control),
         (header::CONTENT_SECURITY_POLICY, CONTENT_POLICY),
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
         (header::REFERRER_POLICY, "same-origin"),
     ];
     Ok(match is_known {
         true => (StatusCode::NOT_MODIFIED, fixed).into_response(),
-        false => (fixed, *text).into_response(),
+        false => (fixed, text).into_response(),
     })
 }
 
