@@ -103,6 +103,7 @@ fix: compilers
 	cargo fmt --all
 	$(CARGO) clippy --workspace --all-targets --fix --allow-dirty --allow-staged
 	cargo fmt --all
+	PRETTIER=--write tests/lint/run.sh
 
 shell: compilers
 	@PATH="$(CURDIR)/storage/bin:$$PATH" "$${SHELL:-bash}"

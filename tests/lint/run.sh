@@ -3,7 +3,8 @@
 #
 #   shell       shellcheck
 #   Python      ruff; outside tests/ also mypy --strict
-#   JavaScript  eslint; in the console also tsc --checkJs --strict, which asks for JSDoc types
+#   JavaScript  eslint; in the console also Prettier (PRETTIER=--write formats), and tsc with the
+#               API types that are generated from openapi.json
 #   workflows   actionlint, if it is installed or micromamba can install it
 #
 # A script without an extension is known by its first line. Missing tools are installed when a file
@@ -13,7 +14,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 lint=$PWD/tests/lint
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/leasehold/lint
-CONSOLE=ops/console/files
+CONSOLE=ops/console
 failed=()
 
 # check NAME COMMAND...
@@ -59,22 +60,12 @@ check_javascript() {
   fi
   check eslint "$tools/node_modules/.bin/eslint" --config "$tools/eslint.config.mjs" \
     --max-warnings 0 -- "$@"
-  local file sources=()
-  for file in "$@"; do [[ $file != "$CONSOLE"/* ]] || sources+=("$file"); done
-  [ ${#sources[@]} -eq 0 ] || check tsc check_types "$tools/node_modules/.bin/tsc" "${sources[@]}"
+  check prettier "$tools/node_modules/.bin/prettier" --log-level warn "${PRETTIER:---check}" \
+    "$CONSOLE"/{files,types}
+  check openapi-typescript "$tools/node_modules/.bin/openapi-typescript" docs/reference/openapi.json \
+    --default-non-nullable=false --output "$CONSOLE/types/openapi.d.ts" >/dev/null
+  check tsc "$tools/node_modules/.bin/tsc" --project "$CONSOLE"
 }
-
-# tsc also checks what a file imports. So it gets a copy, in which exempt files are marked.
-check_types() (
-  copy=$(mktemp -d)
-  trap 'rm -rf "$copy"' EXIT
-  cp -r --parents "$CONSOLE" "$copy" && cd "$copy" || exit 1
-  for file in "$CONSOLE"/*.js; do
-    if is_exempt "$file"; then sed -i '1i // @ts-nocheck' "$file"; fi
-  done
-  "$1" --allowJs --checkJs --strict --noEmit --skipLibCheck --target es2022 --module es2022 \
-    --moduleResolution bundler --lib es2023,dom,dom.iterable "${@:2}"
-)
 
 check_workflows() {
   PATH=$PATH:$cache/actionlint/bin
