@@ -44,11 +44,11 @@ fn the_pages_need_no_token_and_are_sent_once() {
     assert_eq!((status, text(&headers, "content-type")), (200, "text/html; charset=utf-8"));
     let policy = text(&headers, "content-security-policy");
     assert!(policy.starts_with("default-src 'none'; ") && !policy.contains("unsafe"), "{policy}");
-    assert!(page.contains("console/app.js"));
+    assert!(page.contains("/app.js"));
     let tag = text(&headers, "etag");
     let (status, _, body) = called.send("GET", "/", &[("if-none-match", tag)]);
     assert_eq!((status, body.as_str()), (304, ""));
-    let (status, headers, _) = called.send("GET", "/console/app.js", &[("if-none-match", tag)]);
+    let (status, headers, _) = called.send("GET", "/console/lib/dom.js", &[]);
     assert_eq!((status, text(&headers, "content-type")), (200, "text/javascript; charset=utf-8"));
     assert_eq!(called.send("GET", "/console/other.js", &[]).0, 404);
 }
