@@ -1,0 +1,86 @@
+// The problems that `leasehold status` also reports, each on one line with its action.
+
+import { button } from "../../components/button.js";
+import { icon } from "../../components/icon.js";
+import { card } from "../../components/layout.js";
+import { badge, rich } from "../../components/text.js";
+import { h } from "../../lib/dom.js";
+import { capitalize } from "../../lib/format.js";
+import { href, subnetHref } from "../../lib/location.js";
+import { hasRole, may } from "../../lib/session.js";
+import { shortTime } from "../../lib/time.js";
+import { createCluster, declarePartnerDown, resumeService, undrain } from "../cluster/actions.js";
+
+/** @typedef {[text: string, action: string | (() => unknown)]} Action */
+
+/** @type {Record<string, Tone>} */
+const TONES = { critical: "critical", warning: "warning", notice: "info" };
+
+/**
+ * The member decides when these commands are appropriate, and names them in its advice.
+ * @type {Array<[command: string, action: Action]>}
+ */
+const COMMANDS = [
+  ["`leasehold cluster init`", ["Create cluster", createCluster]],
+  ["`leasehold cluster partner-down`", ["Declare partner-down", declarePartnerDown]],
+  ["`leasehold cluster resume`", ["Resume service", resumeService]],
+];
+
+/**
+ * @param {Api["ServiceProblem"]} problem
+ * @returns {Action}
+ */
+function actionOf({ kind, reason, member, subnet, vpn, advice }) {
+  if (kind === "relay_coverage" || reason === "relay_not_covered")
+    return ["View relay agents", href("relays")];
+  if (kind === "pool_full" || kind === "pool_filling") {
+    if (!subnet)
+      return ["View subnets", href("subnets", { sort: "utilization", descending: true })];
+    return [
+      hasRole("network") ? "Extend pool" : "View subnet",
+      subnetHref({ prefix: subnet, vpn }),
+    ];
+  }
+  if (kind === "default_limit" || (kind === "unserved" && reason !== "send_failed"))
+    return ["View clients", href("unserved")];
+  if (kind === "drained" && member != null && may("operate"))
+    return ["Undrain", () => undrain(member)];
+  // The advice for a second cluster is about a command on the other cluster.
+  const command =
+    may("admin") && kind !== "second_cluster" && COMMANDS.find(([name]) => advice.includes(name));
+  return command ? command[1] : ["View cluster", href("cluster")];
+}
+
+/** @param {Api["ServiceProblem"]} problem */
+function alertLine(problem) {
+  const { kind, severity, title, detail, advice, deadline, until } = problem;
+  const summary = h(
+    "summary",
+    {},
+    h("span", {}, h("strong", {}, rich(title), ". "), rich(detail)),
+    icon("down"),
+  );
+  const nextSteps = h(
+    "p",
+    {},
+    rich(advice),
+    deadline && ` Act before ${shortTime(deadline)}.`,
+    until && ` This clears automatically at ${shortTime(until)}.`,
+  );
+  const key = [kind, problem.member, problem.subnet, problem.vpn, problem.reason].join();
+  return h(
+    "li",
+    { "data-key": key },
+    badge(TONES[severity] ?? "warning", capitalize(severity)),
+    h("details", {}, summary, nextSteps),
+    button(...actionOf(problem), { kind: "link" }),
+  );
+}
+
+/** @param {Api["ServiceProblem"][]} problems */
+export const alertsCard = (problems) =>
+  problems.length > 0 &&
+  card(
+    { title: `Alerts (${problems.length})`, key: "alerts" },
+    h("ul", { class: "alerts" }, problems.map(alertLine)),
+  );

@@ -1,0 +1,72 @@
+// The activity of the whole cluster over time.
+
+import { Chart, legend } from "../../components/chart.js";
+import { card, columns } from "../../components/layout.js";
+import { whenLoaded } from "../../components/states.js";
+import { h } from "../../lib/dom.js";
+import { joinNames } from "../../lib/format.js";
+import { shortTime } from "../../lib/time.js";
+
+/** @import { ChartData } from "../../components/chart.js" */
+/** @typedef {Omit<ChartData, "points"> & {values: (point: Api["ActivityPoint"]) => Array<number | null>}} Metric */
+
+/** @type {Metric[]} */
+const METRICS = [
+  {
+    label: "Leases granted per second",
+    unit: " /s",
+    series: [
+      { name: "DHCPv4", color: "blue" },
+      { name: "DHCPv6", color: "purple" },
+    ],
+    values: ({ granted4, granted6, seconds }) => [granted4 / seconds, granted6 / seconds],
+  },
+  {
+    label: "ACK latency (ms)",
+    unit: " ms",
+    series: [
+      { name: "p99", color: "blue" },
+      { name: "p50", color: "grey" },
+    ],
+    values: (point) =>
+      [point.p99_seconds, point.p50_seconds].map((seconds) =>
+        seconds == null ? null : seconds * 1000,
+      ),
+  },
+];
+
+/**
+ * @param {Chart} chart
+ * @param {Metric} metric
+ * @param {Api["Activity"]} activity
+ */
+function plot(chart, metric, { points, step, since, missing }) {
+  const values = points.map((point) => ({ at: point.at, values: metric.values(point) }));
+  const caption = [
+    since && `Since ${shortTime(since)}`,
+    missing.length && `No current data from ${joinNames(missing)}`,
+  ];
+  return h(
+    "div",
+    {},
+    chart.render({ ...metric, points: values, gap: step }),
+    h("small", {}, caption.filter(Boolean).join(" · ")),
+  );
+}
+
+/**
+ * Returns the function that draws the charts.
+ * @param {View} view
+ * @param {import("../../lib/resource.js").Resource<Api["Activity"]>} activity
+ */
+export function activityCharts(view, activity) {
+  const cards = METRICS.map((metric) => {
+    const chart = new Chart(view);
+    return () =>
+      card(
+        { title: metric.label, actions: legend(metric.series) },
+        whenLoaded(activity, (data) => plot(chart, metric, data)),
+      );
+  });
+  return () => columns(cards.map((draw) => draw()));
+}
