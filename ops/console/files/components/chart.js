@@ -31,12 +31,11 @@ const TIME_TICKS_MAX = 4;
 const VALUE_TICKS = 3;
 
 /**
- * Maps times and values to percentages of the plot area, and chooses round ticks.
- * @param {ChartData} data
+ * Chooses round times for an axis.
+ * @param {number} from
+ * @param {number} span in seconds
  */
-function scales({ points, integers }) {
-  const from = points[0].at;
-  const span = Math.max(points[points.length - 1].at - from, MINUTE);
+export function timeTicks(from, span) {
   const timeStep = TIME_STEPS.find((step) => span / step <= TIME_TICKS_MAX) ?? 7 * DAY;
   const offset = zoneOffset(from);
   const times = [];
@@ -46,7 +45,19 @@ function scales({ points, integers }) {
     at += timeStep
   )
     times.push(at);
+  /** @param {number} at */
+  const timeLabel = (at) =>
+    timeStep >= DAY ? date(at).slice(5) : dateTime(at).slice(11, timeStep < MINUTE ? 19 : 16);
+  return { times, timeLabel };
+}
 
+/**
+ * Maps times and values to percentages of the plot area, and chooses round ticks.
+ * @param {ChartData} data
+ */
+function scales({ points, integers }) {
+  const from = points[0].at;
+  const span = Math.max(points[points.length - 1].at - from, MINUTE);
   const highest = Math.max(
     integers ? VALUE_TICKS : 0,
     ...points.flatMap(({ values }) => values.map(Number)),
@@ -55,8 +66,7 @@ function scales({ points, integers }) {
   const power = 10 ** Math.floor(Math.log10(roughStep));
   const valueStep = power * ([1, 2, 3, 4, 5].find((factor) => factor * power >= roughStep) ?? 10);
   return {
-    times,
-    timeStep,
+    ...timeTicks(from, span),
     values: Array.from({ length: VALUE_TICKS + 1 }, (_, index) => index * valueStep),
     x: (/** @type {number} */ at) => ((at - from) / span) * 100,
     y: (/** @type {number} */ value) => 100 - (value / (valueStep * VALUE_TICKS)) * 100,
@@ -66,10 +76,7 @@ function scales({ points, integers }) {
 /** @typedef {ReturnType<typeof scales>} Scales */
 
 /** @param {Scales} scales */
-function axes({ times, timeStep, values, x, y }) {
-  /** @param {number} at */
-  const timeLabel = (at) =>
-    timeStep >= DAY ? date(at).slice(5) : dateTime(at).slice(11, timeStep < MINUTE ? 19 : 16);
+function axes({ times, timeLabel, values, x, y }) {
   /** @param {number} value */
   const valueLabel = (value) => (value >= 10_000 ? `${decimal(value / 1000)}k` : decimal(value));
   return svg(

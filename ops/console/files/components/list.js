@@ -30,6 +30,7 @@ const TYPING_PAUSE_MS = 250;
  * @property {() => Child} empty shown if there are no rows, even without a filter
  * @property {string} [key] prefixes the URL parameters of a secondary list, which has no toolbar while it is short
  * @property {string} [placeholder]
+ * @property {boolean} [searchable] false if the API cannot filter by text
  * @property {Array<{name: string, label: string, choices: import("./form.js").Choices}>} [filters] the default choice has the value ""
  * @property {Column<Row>[]} [exportColumns]
  * @property {boolean} [stacked]
@@ -153,7 +154,7 @@ export class List {
   }
 
   #toolbar() {
-    const { label, placeholder = "Filter", filters = [] } = this.#options;
+    const { label, placeholder = "Filter", searchable = true, filters = [] } = this.#options;
     const search = h("input", {
       type: "search",
       "aria-label": `Filter ${label.toLowerCase()}`,
@@ -176,7 +177,7 @@ export class List {
     );
     const disabled = !this.page.data?.items.length;
     const save = button("Export CSV", () => this.#export(), { icon: "download", disabled });
-    return h("div", { class: "toolbar" }, search, selects, save);
+    return h("div", { class: "toolbar" }, searchable && search, selects, save);
   }
 
   /** @param {Page<Row> & {cursors: string[]}} page */
