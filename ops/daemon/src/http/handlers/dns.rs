@@ -1,11 +1,12 @@
 //! `/v1/dns` and `/v1/dns6`: the names of clients in DNS, and pending updates.
 
+use super::leases::meant_vpn;
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
 use crate::http::openapi::{CHANGE, Operation};
 use crate::http::request::Query;
 use crate::http::routes::Route;
-use crate::http::state::{Api, commit};
+use crate::http::state::{Api, blocking, commit};
 use crate::process::{events, targets};
 use crate::running_member::RunningMember;
 use crate::usage::{SCAN_LEN, following};
@@ -16,8 +17,9 @@ use ops_api::dns::{
 };
 use ops_api::tokens::Permission::{Operate, Read};
 use ops_config::vpn_address;
-use replication_ledger::{Command, Globals, LedgerView, NameEntry, VpnAddress};
+use replication_ledger::{Command, Globals, LedgerView, NameEntry, Prefix6, VpnAddress, VpnNumber};
 use serde::Deserialize;
+use std::net::IpAddr;
 use utoipa::IntoParams;
 
 /// The default number of names on one page.
@@ -39,6 +41,11 @@ struct SyncQuery {
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct NameQuery {
+    /// Return only this address. `total` and `waiting` still count all addresses.
+    #[param(value_type = Option<String>)]
+    ip: Option<IpAddr>,
+    /// The VPN that `ip` belongs to. The default is the global address space.
+    vpn: Option<String>,
     /// Return only addresses with pending DNS updates.
     #[serde(default)]
     waiting: bool,
@@ -53,6 +60,7 @@ pub(super) fn routes() -> Vec<Route> {
         Operation::get(DNS_PATH, "Lists the clients' DNS names, sorted by address")
             .query::<NameQuery>()
             .returns::<NamePage>()
+            .refuses(&[404])
             .route(Read, list),
         Operation::post(
             DNS_SYNC_PATH,
@@ -65,6 +73,7 @@ pub(super) fn routes() -> Vec<Route> {
         Operation::get(DNS6_PATH, "Lists the DNS names of DHCPv6 clients")
             .query::<NameQuery>()
             .returns::<NamePage6>()
+            .refuses(&[404])
             .route(Read, list6),
         Operation::post(
             DNS6_SYNC_PATH,
@@ -140,20 +149,33 @@ async fn read<T: Send + 'static>(
 ) -> Result<Page<T>, ApiError> {
     let limit = query.limit.unwrap_or(PAGE_LEN).clamp(1, PAGE_LEN_MAX);
     let first = first_after(query.after)?;
+    let address = match (query.ip, query.vpn) {
+        (Some(ip), vpn) => Some((meant_vpn(api, &vpn.unwrap_or_default())?, ip)),
+        (None, None) => None,
+        (None, Some(_)) => {
+            return Err(ApiError::BadRequest { reason: "`vpn` requires `ip`".to_owned() });
+        }
+    };
     let backend = api.backend.clone();
     // If few updates are pending, this reads the names of all addresses.
-    let page =
-        tokio::task::spawn_blocking(move || page(&backend, family, query.waiting, first, limit));
-    match page.await {
-        Ok(page) => Ok(page),
-        Err(panic) => std::panic::resume_unwind(panic.into_panic()),
-    }
+    Ok(blocking(move || page(&backend, family, query.waiting, address, first, limit)).await)
+}
+
+fn entry_of(view: &impl LedgerView, vpn: VpnNumber, ip: IpAddr) -> Option<&NameEntry> {
+    let key = match ip {
+        IpAddr::V4(ip) => VpnAddress { vpn, ip },
+        IpAddr::V6(ip) => view.globals().spaces.key_of(vpn, Prefix6::new(ip, 128))?,
+    };
+    let entry: &NameEntry = view.names().get(key)?;
+    // Several addresses of a /64 share a key.
+    entry.ipv6().is_none_or(|it| ip == it.address).then_some(entry)
 }
 
 fn page<T>(
     backend: &RunningMember,
     (is_ipv6, shown): (bool, Shown<T>),
     only_waiting: bool,
+    address: Option<(VpnNumber, IpAddr)>,
     first: Option<VpnAddress>,
     limit: usize,
 ) -> Page<T> {
@@ -162,6 +184,14 @@ fn page<T>(
         (counts.all as u64, counts.waiting as u64)
     });
     let admits = |entry: &NameEntry| !only_waiting || entry.due.is_some();
+    if let Some((vpn, ip)) = address {
+        let name = backend.read(|view| {
+            let entry =
+                entry_of(view, vpn, ip).filter(|it| ip.is_ipv6() == is_ipv6 && admits(it))?;
+            shown(entry, view.globals())
+        });
+        return Page { items: Vec::from_iter(name), next: None, total, waiting };
+    }
     // Each name has its address, after which the next page continues.
     let (mut names, mut next) = (Vec::new(), first);
     while let Some(from) = next

@@ -247,6 +247,16 @@ fn names_and_conflicts_say_their_vpn() {
     let (_, body) = called.get("/v1/dns?limit=1&after=10.0.0.11");
     let second: NamePage = serde_json::from_str(&body).expect("a page");
     assert_eq!((second.items[0].vpn.as_deref(), second.next), (Some("red"), None));
+    for (query, expected) in [
+        ("dns?ip=10.0.0.11", &first.items[..]),
+        ("dns?ip=10.0.0.11&vpn=red", &second.items[..]),
+        ("dns?ip=10.0.0.10", &[]),
+        ("dns6?ip=10.0.0.11", &[]),
+    ] {
+        let found = search::page(&called, &format!("/v1/{query}"));
+        assert_eq!(found["items"], serde_json::json!(expected), "{query}");
+    }
+    assert_eq!(called.get("/v1/dns?vpn=red").0, 400);
     called.member.enroll_another();
     called.member.commit(vec![promise_to_another(red)]);
     let (_, body) = called.get("/v1/conflicts");
