@@ -4,7 +4,7 @@ use crate::running_member::RunningMember;
 use crate::usage::{StateCounts, count_states};
 use ops_config::vpn_text;
 use replication_ledger::{
-    Binding, KeyRange, LedgerView, MemberId, Prefix6, Range6, Vpn, waiting_keys,
+    Binding, KeyRange, LedgerView, MemberId, Prefix6, PrefixPool, Range6, Vpn, waiting_keys,
 };
 use std::collections::BTreeMap;
 
@@ -60,12 +60,21 @@ fn count_all(backend: &RunningMember, has_states: bool) -> Vec<PoolUsage6> {
             pools.push(PoolUsage6 { name: subnet.description.name.clone(), ..usage });
         }
     }
-    for it in &settings.prefix_pools {
-        let pool = Pool6::Prefixes(it.name.clone());
-        let usage = count(backend, pool, &it.vpn, &it.ranges, it.length, has_states);
-        pools.push(PoolUsage6 { name: Some(it.name.clone()), ..usage });
-    }
+    pools.extend(settings.prefix_pools.iter().map(|it| count_prefixes(backend, it, has_states)));
     pools
+}
+
+/// Counts the prefix pool with this name, or all prefix pools. This may block, like [`usage6`].
+pub(crate) fn prefix_usage(backend: &RunningMember, name: Option<&str>) -> Vec<PoolUsage6> {
+    let pools = backend.read(|view| view.globals().settings.ipv6.prefix_pools.clone());
+    let selected = pools.iter().filter(|pool| name.is_none_or(|name| name == pool.name));
+    selected.map(|pool| count_prefixes(backend, pool, true)).collect()
+}
+
+fn count_prefixes(backend: &RunningMember, pool: &PrefixPool, has_states: bool) -> PoolUsage6 {
+    let id = Pool6::Prefixes(pool.name.clone());
+    let usage = count(backend, id, &pool.vpn, &pool.ranges, pool.length, has_states);
+    PoolUsage6 { name: Some(pool.name.clone()), ..usage }
 }
 
 fn count(

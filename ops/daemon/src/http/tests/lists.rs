@@ -118,3 +118,10 @@ fn ipv6_reservations_are_mapped_and_found() {
         assert_eq!(column(&called, &format!("/v1/search/hosts?{query}"), "name"), "router");
     }
 }
+
+#[test]
+fn prefix_pools_are_selected_by_name() {
+    let called = site();
+    assert_eq!(page(&called, "/v1/pools6?name=homes"), page(&called, "/v1/pools6"));
+    assert_eq!(page(&called, "/v1/pools6?name=other")["items"], json!([]));
+}

@@ -6,22 +6,32 @@ use super::{changing, objects};
 use crate::http::error::ApiError;
 use crate::http::handlers::subnets::shown_pool;
 use crate::http::openapi::Operation;
-use crate::http::request::{Body, Path};
+use crate::http::request::{Body, Path, Query};
 use crate::http::routes::Route;
 use crate::http::state::{Api, blocking};
-use crate::usage6::{Pool6, usage6};
+use crate::usage6::{Pool6, prefix_usage};
 use axum::Json;
 use axum::extract::State;
 use ops_api::network::NetworkOutcome;
 use ops_api::subnets6::{PREFIX_POOL_PATH, PREFIX_POOLS_PATH, PrefixPool, PrefixPoolPage};
 use ops_api::tokens::Permission::{Network, Read};
 use ops_config::edit::{Edit, Family, PrefixPoolEntry};
+use serde::Deserialize;
 use std::collections::BTreeMap;
+use utoipa::IntoParams;
+
+/// The query parameters. Unknown ones are ignored, as in earlier releases.
+#[derive(Debug, Deserialize, IntoParams)]
+struct PoolQuery {
+    /// Return only the prefix pool with this name.
+    name: Option<String>,
+}
 
 /// Subnets of several labels may share a pool, so a limited caller changes none.
 pub(super) fn routes() -> Vec<Route> {
     vec![
         Operation::get(PREFIX_POOLS_PATH, "Lists the prefix pools and their utilization")
+            .query::<PoolQuery>()
             .returns::<PrefixPoolPage>()
             .route(Read, list),
         Operation::get(PREFIX_POOL_PATH, "Shows a prefix pool")
@@ -40,9 +50,12 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
-async fn list(State(api): State<Api>) -> Result<Json<PrefixPoolPage>, ApiError> {
+async fn list(
+    State(api): State<Api>,
+    Query(query): Query<PoolQuery>,
+) -> Result<Json<PrefixPoolPage>, ApiError> {
     let objects = objects(&api, Family::Ipv6).await?;
-    let pools = blocking(move || usage6(&api.backend)).await;
+    let pools = blocking(move || prefix_usage(&api.backend, query.name.as_deref())).await;
     let pools: BTreeMap<_, _> = pools.iter().map(|usage| (&usage.pool, usage)).collect();
     let mut subnets: BTreeMap<&String, Vec<String>> = BTreeMap::new();
     for subnet in &objects.subnets {
