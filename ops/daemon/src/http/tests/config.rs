@@ -168,3 +168,39 @@ fn secrets_of_the_configuration_are_shown_on_request_to_those_who_may_set_them()
         }
     }
 }
+
+/// Sends a request with `If-Match`, and returns the status code.
+fn status_if_match(
+    called: &Called,
+    request: ureq::RequestBuilder<ureq::typestate::WithBody>,
+    tag: &str,
+    body: &str,
+) -> u16 {
+    let request = request
+        .header("content-type", "application/json")
+        .header("authorization", format!("Bearer {}", called.secret))
+        .header("if-match", tag);
+    let request = request.config().http_status_as_error(false).build();
+    request.send(body).expect("a response").status().as_u16()
+}
+
+#[test]
+fn a_global_option_is_not_set_from_an_outdated_revision() {
+    let called = Called::configured();
+    let (url, tag) = (format!("{}/v1/options/domain-name", called.base), called.config("").tag);
+    for (body, status) in [(r#"{"value": "a.org"}"#, 200), (r#"{"value": "b.org"}"#, 412)] {
+        assert_eq!(status_if_match(&called, ureq::put(&url), &tag, body), status);
+    }
+}
+
+#[test]
+fn a_rollback_respects_the_limit_on_ended_leases() {
+    let called = Called::new();
+    called.configure(&NETWORK.replace("10.0.0.10-", "10.0.0.13-"), 1);
+    assert_eq!(called.put_config("", Some("*"), NETWORK).0, 200);
+    called.member.bind(5);
+    for (limit, status) in [(2, 409), (3, 200)] {
+        let url = format!("{}/v1/config/rollback?max_leases_ended={limit}", called.base);
+        assert_eq!(status_if_match(&called, ureq::post(url), "*", r#"{"revision": 1}"#), status);
+    }
+}

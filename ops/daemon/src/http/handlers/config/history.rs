@@ -39,6 +39,10 @@ struct HistoryQuery {
 struct RollbackQuery {
     /// Validate the change without applying it.
     dry_run: bool,
+    /// The maximum number of leases that the rollback may revoke or prevent from renewing. A
+    /// rollback that exceeds this limit is refused. By default, there is no limit.
+    #[serde(alias = "max-leases-ended")]
+    max_leases_ended: Option<u64>,
 }
 
 pub(super) fn routes() -> Vec<Route> {
@@ -91,7 +95,7 @@ async fn rollback(
     };
     let (replaces, caller) = (if_match(&headers), caller.0);
     let (dry_run, what) = (query.dry_run, "config rollback");
-    let (brake, side_effects) = (Brake(None), None);
+    let (brake, side_effects) = (Brake(query.max_leases_ended), None);
     let new = NewConfig { text, replaces, dry_run, brake, message, caller, what, side_effects };
     Ok(change(&api, new).await?.response())
 }

@@ -252,7 +252,7 @@ pub(crate) fn check_message(message: &str) -> Result<(), ApiError> {
 
 /// Refuses a change unless `replaces`, a value of `If-Match`, names the revision in force. Without
 /// a configuration, nothing can be lost.
-fn check_base(
+pub(crate) fn check_base(
     in_force: &ConfigRevision,
     tag: &str,
     replaces: Option<&str>,

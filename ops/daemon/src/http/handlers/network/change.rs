@@ -13,6 +13,7 @@ use crate::http::request::Query;
 use crate::http::state::{Api, blocking};
 use axum::Json;
 use axum::extract::FromRequestParts;
+use axum::http::HeaderMap;
 use axum::http::request::Parts;
 use ops_api::network::NetworkOutcome;
 use ops_config::edit::{Edit, EditError, Edited, Family};
@@ -53,6 +54,8 @@ pub(crate) struct Changer<T = NoQuery> {
     pub(crate) message: String,
     pub(crate) brake: Brake,
     family: Family,
+    /// The value of `If-Match`, on routes that support it.
+    base: Option<String>,
     pub(super) query: T,
 }
 
@@ -74,7 +77,7 @@ impl<T: serde::de::DeserializeOwned + Send> FromRequestParts<Api> for Changer<T>
             caller.cloned().zip(name.cloned()).ok_or(ApiError::Unauthorized)?;
         let (api, brake) = (api.clone(), Brake(max_leases_ended));
         let family = parts.extensions.get().copied().unwrap_or_default();
-        Ok(Changer { api, caller, label, dry_run, message, brake, family, query })
+        Ok(Changer { api, caller, label, dry_run, message, brake, family, base: None, query })
     }
 }
 
@@ -107,6 +110,11 @@ impl<T> Changer<T> {
         Changer { brake: Brake(self.brake.0.or(Some(0))), ..self }
     }
 
+    /// Makes the change conditional on `If-Match`, for objects that have no version of their own.
+    pub(super) fn if_match(self, headers: &HeaderMap) -> Changer<T> {
+        Changer { base: config::if_match(headers), ..self }
+    }
+
     /// Makes a change, or checks it. `what` is its kind, for the log.
     pub(super) async fn make(
         &self,
@@ -130,6 +138,9 @@ impl<T> Changer<T> {
         what: &'static str,
     ) -> Result<NetworkOutcome, ApiError> {
         let before = config::in_force(&self.api);
+        let tag = ops_config::revision_tag(&before);
+        config::check_base(&before, &tag, self.base.as_deref().or(Some("*")))
+            .map_err(|_| ApiError::ObjectChanged { what: "the configuration".to_owned() })?;
         let (api, source) = (self.api.clone(), before.source.clone());
         let (edit, family, label) = (edit.clone(), self.family, self.label.clone());
         let mut edited = blocking(move || {
@@ -145,7 +156,7 @@ impl<T> Changer<T> {
         let orphans = self.orphans(&edited.removed);
         let new = NewConfig {
             text: std::mem::take(&mut edited.text),
-            replaces: Some(ops_config::revision_tag(&before)),
+            replaces: Some(tag),
             dry_run: self.dry_run,
             brake: self.brake,
             message: if self.message.is_empty() { summary(&edited) } else { self.message.clone() },

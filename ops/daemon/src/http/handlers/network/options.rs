@@ -8,6 +8,7 @@ use crate::http::request::{Body, Path};
 use crate::http::routes::Route;
 use crate::http::state::Api;
 use axum::extract::State;
+use axum::http::HeaderMap;
 use axum::{Extension, Json};
 use ops_api::network::{GlobalOption, NetworkOutcome, OPTION_PATH, OPTIONS_PATH, OptionPage};
 use ops_api::subnets6::{OPTION6_PATH, OPTIONS6_PATH};
@@ -24,9 +25,12 @@ pub(super) fn routes(family: Family) -> Vec<Route> {
             .refuses(&[404])
             .route(Read, show),
         changing(Operation::put(one, "Sets a global option"))
+            .if_match()
             .body::<GlobalOption>()
             .route(Network, put),
-        changing(Operation::delete(one, "Removes a global option")).route(Network, remove),
+        changing(Operation::delete(one, "Removes a global option"))
+            .if_match()
+            .route(Network, remove),
     ]
 }
 
@@ -52,6 +56,7 @@ async fn show(
 
 async fn put(
     changer: Changer,
+    headers: HeaderMap,
     Path(name): Path<String>,
     Body(option): Body<GlobalOption>,
 ) -> Result<Json<NetworkOutcome>, ApiError> {
@@ -60,12 +65,13 @@ async fn put(
             format!("the name in the URL is {name}, but the name in the body is {}", option.name);
         return Err(ApiError::BadRequest { reason });
     }
-    changer.make(Edit::SetOption(name, Some(option.value)), "option set").await
+    changer.if_match(&headers).make(Edit::SetOption(name, Some(option.value)), "option set").await
 }
 
 async fn remove(
     changer: Changer,
+    headers: HeaderMap,
     Path(name): Path<String>,
 ) -> Result<Json<NetworkOutcome>, ApiError> {
-    changer.make(Edit::SetOption(name, None), "option remove").await
+    changer.if_match(&headers).make(Edit::SetOption(name, None), "option remove").await
 }
