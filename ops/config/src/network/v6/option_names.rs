@@ -38,7 +38,13 @@ fn describe(name: &str, code: OptionCode, format: Format) -> Option<OptionName> 
         Format::DomainName => ("string", false, "example.net"),
         Format::DomainList => ("string", true, "a.example, b.example"),
         Format::SztpRedirect => ("string", true, "https://bootstrap.example:8443"),
-        _ => return None,
+        Format::GeoconfCivic => ("string", true, "client DE, 3 Munich"),
+        Format::MapE => ("string", true, "rule 2001:db8::/40 192.0.2.0/24 16, br 2001:db8:ff::1"),
+        Format::MapT => {
+            ("string", true, "rule 2001:db8::/40 192.0.2.0/24 16, dmr 2001:db8:64::/64")
+        }
+        Format::Lightweight => ("string", true, "br 2001:db8:ff::1"),
+        Format::Protocol | Format::VendorOptions => return None,
     };
     let (name, item_type, example) = (name.to_owned(), item_type.to_owned(), example.to_owned());
     Some(OptionName { name, code: code.0, item_type, is_list, example })
