@@ -19,6 +19,7 @@ use links::LinkedRelay;
 use ops_api::utilization::UtilizationTrend;
 use replication_ledger::LedgerView;
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use trend::Trend;
@@ -33,6 +34,8 @@ pub(crate) const AGE_MAX: Duration = Duration::from_secs(5);
 #[derive(Default)]
 pub(crate) struct Inventory {
     counts: Cached<LeaseCounts>,
+    /// True if the counts were read since the background task last ran.
+    is_in_use: AtomicBool,
     utilization: Cached<Snapshot>,
     pub(crate) relays: Cached<Vec<LinkedRelay>>,
     trends: Mutex<BTreeMap<EntryId, Trend>>,
@@ -45,6 +48,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 impl Inventory {
     /// Returns the lease counts. On a large site, only the background task updates them.
     pub(crate) fn lease_counts(&self, backend: &RunningMember) -> Arc<LeaseCounts> {
+        self.is_in_use.store(true, Ordering::Relaxed);
         self.counts.latest().filter(|it| it.is_large()).unwrap_or_else(|| self.recount(backend))
     }
 

@@ -7,6 +7,7 @@ use crate::restore;
 use crate::running_member::RunningMember;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::sync::Notify;
 
@@ -24,6 +25,10 @@ async fn measure(inventory: &Arc<Inventory>, running: &RunningMember, unsaved: &
         tokio::time::sleep(TICK).await;
         let now = restore::now().seconds();
         let is_due = now.abs_diff(recorded_at) >= MINUTE && running.incomplete().is_none();
+        // Counting competes with DHCP for the lease table, so it is frequent only for API callers.
+        if !is_due && !inventory.is_in_use.load(Ordering::Relaxed) {
+            continue;
+        }
         let (shared, running) = (Arc::clone(inventory), running.clone());
         let snapshot = blocking(move || {
             let counts = shared.counts.latest();
@@ -32,8 +37,10 @@ async fn measure(inventory: &Arc<Inventory>, running: &RunningMember, unsaved: &
                 shared.recount(&running);
             }
             is_due.then(|| shared.utilization(&running, now))
-        });
-        if let Some(snapshot) = snapshot.await.filter(|it| it.revision > 0) {
+        })
+        .await;
+        inventory.is_in_use.store(false, Ordering::Relaxed);
+        if let Some(snapshot) = snapshot.filter(|it| it.revision > 0) {
             recorded_at = snapshot.at;
             if inventory.record(&snapshot) {
                 unsaved.notify_one();
