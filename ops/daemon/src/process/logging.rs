@@ -68,10 +68,12 @@ fn is_journald() -> bool {
 /// Returns the filter for a level, with exceptions for openraft and the audit log.
 pub(crate) fn filter(level: &str) -> EnvFilter {
     let mut filter = level.to_owned();
-    for (target, lowest) in [(QUIET, "error"), (targets::API, "info")] {
-        if !level.contains(target) {
-            filter.push_str(&format!(",{target}={lowest}"));
-        }
+    if !level.contains(QUIET) {
+        filter.push_str(&format!(",{QUIET}=error"));
+    }
+    // A directive for one part of the API must not remove the others from the audit trail.
+    if !level.split([',', '=']).any(|target| target.trim() == targets::API) {
+        filter.push_str(&format!(",{}=info", targets::API));
     }
     EnvFilter::new(filter)
 }
@@ -89,6 +91,10 @@ mod tests {
             assert_eq!(found, expected, "{level}");
         };
         check("error", &["error", "openraft=error", "ops::api=info"]);
+        check(
+            "ops::api::hosts=debug",
+            &["openraft=error", "ops::api::hosts=debug", "ops::api=info"],
+        );
         check("debug,openraft=info", &["debug", "openraft=info", "ops::api=info"]);
     }
 }
