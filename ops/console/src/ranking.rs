@@ -39,6 +39,7 @@ impl<T> Ranking<T> {
         if self.after.as_deref().is_some_and(|after| !self.precedes(after, key)) {
             return;
         }
+        let mut buffer = Vec::new();
         if self.is_full() {
             let last = match self.is_descending {
                 true => self.rows.first_key_value(),
@@ -47,12 +48,15 @@ impl<T> Ranking<T> {
             if last.is_some_and(|(last, _)| self.precedes(last, key)) {
                 return;
             }
-            match self.is_descending {
+            let evicted = match self.is_descending {
                 true => self.rows.pop_first(),
                 false => self.rows.pop_last(),
             };
+            // In a descending scan, every row evicts another, so its allocation is reused.
+            buffer = evicted.map(|(key, _)| key).unwrap_or_default();
         }
-        self.rows.insert(key.to_vec(), row());
+        key.clone_into(&mut buffer);
+        self.rows.insert(buffer, row());
     }
 
     /// True if the page is full and has a successor. Rows that arrive in order can stop here.
