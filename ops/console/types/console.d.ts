@@ -42,6 +42,7 @@ declare global {
     ifMatch?: string | null;
     /** Receives the revision of the response. */
     onEtag?: (etag: string | null) => void;
+    onHeaders?: (headers: Headers) => void;
     token?: string;
     signal?: AbortSignal;
   }

@@ -122,6 +122,20 @@ export class List {
     this.#view.redraw();
   }
 
+  /** Reloads the list from its first page. */
+  rewind() {
+    return this.#change({});
+  }
+
+  /**
+   * Loads the first rows that match the filter, whichever page is shown.
+   * @param {number} limit
+   */
+  firstMatches(limit) {
+    const query = { ...this.#query, after: undefined, limit };
+    return this.#options.load(query, this.#filters, this.#view.signal);
+  }
+
   /** Exports all rows that match the filter, in the order shown. */
   async #export() {
     const {
@@ -216,7 +230,8 @@ export class List {
     ];
   }
 
-  render() {
+  /** @param {Child} [actions] shown between the toolbar and the rows */
+  render(actions) {
     const { key, label } = this.#options;
     const { items = [], next, cursors = [] } = this.page.data ?? {};
     const isLong = items.length > SHORT_LIST || Boolean(next) || cursors.length > 0;
@@ -226,6 +241,7 @@ export class List {
       "div",
       { class: classes("list", this.#isChanging && "changing"), "data-key": label },
       this.#hasToolbar && this.#toolbar(),
+      actions,
       whenLoaded(this.page, (page) => this.#rows(page)),
     );
   }

@@ -12,6 +12,7 @@ import { muted, spoken } from "./text.js";
  * @property {(row: Row) => import("../lib/csv.js").Value} [value] for exporting, and for sorting and filtering in the browser
  * @property {(row: Row) => Child} [cell] the default is the value
  * @property {Sort} [sort] the sort key of a sortable column
+ * @property {() => Child} [control] replaces the visible title, such as a checkbox for all rows
  * @property {boolean} [numeric]
  * @property {boolean} [optional] omitted on narrow screens
  * @property {boolean} [actions] holds buttons, and has no visible title
@@ -38,6 +39,7 @@ const classOf = ({ numeric, optional, actions }) =>
 function header(column, order) {
   const { title, sort } = column;
   const attributes = { scope: "col", class: classOf(column) };
+  if (column.control) return h("th", attributes, spoken(title), column.control());
   if (!order || !sort) return h("th", attributes, column.actions ? spoken(title) : title);
   const direction = order.sort === sort && (order.descending ? "descending" : "ascending");
   const arrow = direction && icon(order.descending ? "down" : "up");

@@ -21,15 +21,34 @@ export function parseIpv4Prefix(text) {
 }
 
 /**
- * Whether an IPv6 address is the first one in a prefix of this length.
+ * Returns a valid address of either family as binary digits.
  * @param {string} address
- * @param {number} length
  */
-export function startsIpv6Prefix(address, length) {
+function bitsOf(address) {
+  if (!isIpv6(address))
+    return address.replace(/(\d+)\.?/g, (_, octet) => Number(octet).toString(2).padStart(8, "0"));
   const [head, tail = []] = address.split("::").map((part) => part.split(":").filter(Boolean));
   const zeros = Array.from({ length: 8 - head.length - tail.length }, () => "0");
   const bits = [...head, ...zeros, ...tail].map((group) =>
     parseInt(group, 16).toString(2).padStart(16, "0"),
   );
-  return !bits.join("").includes("1", length);
+  return bits.join("");
+}
+
+/**
+ * @param {string} prefix
+ * @param {string} address of the same family
+ */
+export function contains(prefix, address) {
+  const [first, length] = prefix.split("/");
+  return bitsOf(address).startsWith(bitsOf(first).slice(0, Number(length)));
+}
+
+/**
+ * Whether an IPv6 address is the first one in a prefix of this length.
+ * @param {string} address
+ * @param {number} length
+ */
+export function startsIpv6Prefix(address, length) {
+  return !bitsOf(address).includes("1", length);
 }

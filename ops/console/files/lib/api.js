@@ -80,6 +80,7 @@ async function request(method, template, options = {}) {
   if (response.status === 401 && !template.startsWith("/sign-in"))
     dispatchEvent(new Event("session-ended"));
   if (!response.ok) throw new ApiError(response.status, content ?? {});
+  options.onHeaders?.(response.headers);
   options.onEtag?.(response.headers.get("etag"));
   return content;
 }

@@ -138,6 +138,9 @@ function patch(node, template) {
       node.nodeValue = template.nodeValue;
     return;
   }
+  // Once the user has clicked a checkbox, it no longer follows its attribute.
+  if (node instanceof HTMLInputElement && node.defaultChecked !== template.hasAttribute("checked"))
+    node.checked = !node.defaultChecked;
   for (const { name, value } of template.attributes) {
     // The user opens and closes <details>.
     if (name !== "open" && node.getAttribute(name) !== value) node.setAttribute(name, value);
