@@ -1,0 +1,126 @@
+// The fields of the reservation form.
+
+import { checkbox, fieldGrid, inputField, textAreaField, textOf } from "../../components/form.js";
+import { card, columns } from "../../components/layout.js";
+import { OptionEditor } from "../../components/option-editor.js";
+import { h } from "../../lib/dom.js";
+import { session } from "../../lib/session.js";
+import { withIpv6 } from "./host.js";
+import { SETTINGS, isUnset, withText } from "./settings.js";
+
+/** @import { Host } from "./host.js" */
+/** @typedef {keyof SETTINGS} Key */
+
+/** @satisfies {Record<string, Key[]>} */
+const GROUPS = {
+  client: ["name", "mac", "duid", "remote-id", "note", "labels"],
+  matching: ["client-id", "circuit-id", "subscriber-id", "relay-id", "subnet", "subnet6", "vpn"],
+  addresses: ["address", "address6", "prefix", "hostname", "lease", "lease6", "classes"],
+  boot: ["boot.file", "boot.script", "boot.next_server", "boot.server_name"],
+};
+
+const INHERITED = { placeholder: "Inherited" };
+const DYNAMIC = { placeholder: "Dynamic" };
+const RELAY_OPTION = { hint: "Text or 0x hexadecimal, one per line." };
+const SUBNET = { hint: "Restricts the reservation to this subnet's link." };
+const LIFETIME = { ...INHERITED, hint: "For example, 12h or 7d." };
+
+/** @type {Partial<Record<Key, import("../../lib/dom.js").Attributes>>} */
+const ATTRIBUTES = {
+  name: { required: true, hint: "Cannot be changed later." },
+  mac: { hint: "Separate several with spaces." },
+  duid: { hint: "For DHCPv6, if the MAC is not known." },
+  "client-id": { hint: "Option 61, in hexadecimal." },
+  "circuit-id": { hint: "Requires a subnet. One per line." },
+  "remote-id": RELAY_OPTION,
+  "subscriber-id": RELAY_OPTION,
+  "relay-id": RELAY_OPTION,
+  subnet: SUBNET,
+  subnet6: SUBNET,
+  vpn: { placeholder: "Global" },
+  address: DYNAMIC,
+  address6: DYNAMIC,
+  prefix: DYNAMIC,
+  lease: LIFETIME,
+  lease6: LIFETIME,
+  ...Object.fromEntries(GROUPS.boot.map((key) => [key, INHERITED])),
+};
+
+/**
+ * @param {Key} key
+ * @param {Host} host
+ */
+function initialText(key, host) {
+  const { read, list } = SETTINGS[key];
+  const values = [read(host)].flat();
+  // An input field cannot hold line breaks.
+  return list === "lines" ? values.join("\n") : values.join(" ").replace(/[\r\n]+/g, " ");
+}
+
+/**
+ * @param {Key} key
+ * @param {Host} host
+ */
+function settingField(key, host) {
+  const { label, list } = SETTINGS[key];
+  const value = initialText(key, host);
+  const readonly = key === "name" && Boolean(host.version);
+  const options = { ...ATTRIBUTES[key], name: key, value, readonly };
+  if (list !== "lines") return inputField(label, options);
+  return textAreaField(label, { ...options, rows: value.split("\n").length });
+}
+
+export class HostFields {
+  #options4;
+  #options6;
+
+  /** @param {View} view */
+  constructor(view) {
+    this.#options4 = new OptionEditor(view, "ipv4");
+    this.#options6 = new OptionEditor(view, "ipv6");
+  }
+
+  /** @param {Host} host the initial values */
+  render(host) {
+    /** @param {Key[]} keys */
+    const grid = (keys) => fieldGrid(keys.map((key) => settingField(key, host)));
+    const open =
+      Boolean(session.label) || GROUPS.matching.some((key) => !isUnset(SETTINGS[key].read(host)));
+    const summary = h("summary", {}, "Other identifiers, subnet and VPN");
+    const blocked = checkbox("Block this client: revoke its leases and assign no address", {
+      name: "blocked",
+      checked: host.blocked,
+    });
+    return [
+      card(
+        { title: "Client" },
+        grid(GROUPS.client),
+        h("details", { open }, summary, grid(GROUPS.matching)),
+      ),
+      card({ title: "Assignment" }, grid(GROUPS.addresses), blocked),
+      card({ title: "Network boot" }, grid(GROUPS.boot)),
+      columns(
+        card({ title: SETTINGS.options.label }, this.#options4.render(host.options)),
+        card({ title: SETTINGS.options6.label }, this.#options6.render(host.ipv6?.options)),
+      ),
+    ];
+  }
+
+  /**
+   * Settings that were not edited, or that have no field, keep their exact values.
+   * @param {FormData} data
+   * @param {Host} initial
+   * @returns {Host}
+   */
+  read(data, initial) {
+    const edited = Object.values(GROUPS)
+      .flat()
+      .filter((key) => data.get(key) !== initialText(key, initial))
+      .reduce((host, key) => withText(host, SETTINGS[key], textOf(data, key)), initial);
+    return {
+      ...withIpv6(edited, { options: this.#options6.read(data, initial.ipv6?.options) }),
+      options: this.#options4.read(data, initial.options),
+      blocked: data.has("blocked"),
+    };
+  }
+}
