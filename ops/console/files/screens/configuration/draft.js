@@ -1,0 +1,34 @@
+// Unapplied text, which survives navigation, a reload and an expired session in this browser tab.
+
+import { session } from "../../lib/session.js";
+
+/** @typedef {{base: Api["Config"], text: string}} Draft */
+
+const storageKey = () => `draft:${session.name}`;
+
+/**
+ * A text area converts CRLF to LF.
+ * @param {Api["Config"]} base
+ * @returns {Draft}
+ */
+export const newDraft = (base) => ({ base, text: base.source.replaceAll("\r\n", "\n") });
+
+/** @param {Draft} draft */
+export const isEdited = ({ base, text }) => text !== newDraft(base).text;
+
+/** @returns {Draft | null} */
+export const storedDraft = () => JSON.parse(sessionStorage.getItem(storageKey()) ?? "null");
+
+/**
+ * Returns false if the draft exceeds the browser's storage quota.
+ * @param {Draft} draft
+ */
+export function storeDraft(draft) {
+  sessionStorage.removeItem(storageKey());
+  try {
+    if (isEdited(draft)) sessionStorage.setItem(storageKey(), JSON.stringify(draft));
+    return true;
+  } catch {
+    return false;
+  }
+}
