@@ -1,0 +1,95 @@
+// Decides which actions the lease page offers.
+
+import { button } from "../../components/button.js";
+import { href } from "../../lib/location.js";
+import { may } from "../../lib/session.js";
+import { blockClient, reserveLease } from "../reservations/actions.js";
+import { devicesOf, replaceDevice } from "../reservations/replace-device.js";
+import { identifies, isActive } from "./model.js";
+import { freeLease, releaseLease } from "./release.js";
+
+/** @import { AddressInfo } from "./lookup.js" */
+
+/** @param {AddressInfo} info */
+export const mayOperate = ({ subnet }) => may("operate", subnet?.labels);
+
+/**
+ * A token with a label can only change reservations that are restricted to its IPv4 subnets.
+ * @param {AddressInfo} info
+ * @param {Api["HostEntry"]} [host] omitted for a new reservation
+ */
+function mayEdit({ subnet }, host) {
+  const isRestricted = subnet?.kind === "subnet4" && (!host || host.subnet === subnet.prefix);
+  return may("operate", isRestricted ? subnet.labels : null);
+}
+
+/**
+ * Whether the address is leased to a client other than the one that it is reserved for.
+ * @param {AddressInfo} info
+ */
+export const isOccupied = ({ lease, owner }) =>
+  Boolean(lease && owner && isActive(lease) && !identifies(owner, lease));
+
+/** @param {AddressInfo} info */
+function reserveButton(info) {
+  const { address, vpn, lease, subnet, owner, host } = info;
+  if (owner || lease?.reserved || !subnet) return null;
+  if (lease && isActive(lease))
+    return mayEdit(info, host) && button("Reserve", () => reserveLease(lease), { kind: "primary" });
+  return (
+    mayEdit(info) &&
+    button("Reserve", href("reservation", { ip: address, vpn }), { kind: "primary" })
+  );
+}
+
+/** @param {AddressInfo} info */
+function replaceButton(info) {
+  const { owner } = info;
+  if (!owner || isOccupied(info) || !mayEdit(info, owner)) return null;
+  return devicesOf(owner).length > 0 && button("Replace device", () => replaceDevice(owner));
+}
+
+/** @param {AddressInfo} info */
+export function pageActions(info) {
+  const { lease, host } = info;
+  if (!mayOperate(info)) return null;
+  return [
+    reserveButton(info),
+    replaceButton(info),
+    lease && isActive(lease) && button("Release", () => releaseLease(lease), { kind: "danger" }),
+    lease &&
+      !host?.blocked &&
+      mayEdit(info, host) &&
+      button("Block", () => blockClient(lease), { kind: "danger" }),
+  ];
+}
+
+/** @param {AddressInfo} info */
+export function freeButton(info) {
+  const { lease } = info;
+  if (!lease || !mayOperate(info)) return null;
+  const isHeld = lease.wait?.kind === "ended_lease" || lease.wait?.kind === "quarantine";
+  return (
+    (isActive(lease) || isHeld) &&
+    button("Free now", () => freeLease(lease), { kind: "danger", small: true })
+  );
+}
+
+/**
+ * Opens the full reservation form, for options and boot settings.
+ * @param {AddressInfo} info
+ */
+export function customizeButton(info) {
+  const { lease, host, owner, vpn } = info;
+  if (!lease || host || !mayEdit(info)) return null;
+  const { mac, duid, hostname } = lease;
+  const form = href("reservation", {
+    mac,
+    duid,
+    ip: isActive(lease) && !owner && !lease.reserved ? lease.address : null,
+    subnet: may("operate") ? null : lease.subnet,
+    hostname,
+    vpn,
+  });
+  return button("Set options", form, { small: true });
+}

@@ -1,0 +1,133 @@
+import { badge, link, mono, tag, timestamp } from "../../components/text.js";
+import { h } from "../../lib/dom.js";
+import { href, leaseHref, subnetHref } from "../../lib/location.js";
+import { isoTime, shortTime } from "../../lib/time.js";
+import { clientId, isActive } from "./model.js";
+
+/** @import { LeaseRow } from "./model.js" */
+/** @typedef {"address" | "hostname" | "mac" | "vendor" | "state" | "expires"} Sort */
+/** @typedef {import("../../components/table.js").Column<LeaseRow, Sort>} Column */
+
+/** @type {Record<Api["LeaseState"], [Tone, string]>} */
+const STATES = {
+  active: ["good", "Active"],
+  expired: ["neutral", "Expired"],
+  released: ["neutral", "Released"],
+  declined: ["warning", "Declined"],
+  reset: ["neutral", "Revoked"],
+  free: ["neutral", "Free"],
+};
+
+/** @param {Api["LeaseState"]} state */
+export const stateBadge = (state) => badge(...STATES[state]);
+
+/** @param {string | null | undefined} vpn */
+export const vpnTag = (vpn) => vpn && tag(`VPN ${vpn}`);
+
+/** @param {string | null | undefined} identifier */
+export const searchLink = (identifier) =>
+  identifier && link(href("search", { q: identifier }), mono(identifier));
+
+/**
+ * Keeps a long value that a client chose from widening its column.
+ * @param {string | null | undefined} text
+ * @param {Child} [content]
+ */
+export const clipped = (text, content = text) =>
+  text && h("div", { class: "clipped", title: text }, content);
+
+/** @param {Pick<LeaseRow, "address" | "vpn" | "reserved">} lease */
+export const addressCell = ({ address, vpn, reserved }) =>
+  h(
+    "div",
+    { class: "lease-address" },
+    link(leaseHref(address, vpn), mono(address)),
+    vpnTag(vpn),
+    reserved && tag("Reserved"),
+  );
+
+/** @param {Pick<LeaseRow, "subnet" | "subnet_name" | "vpn">} lease */
+export const subnetLink = ({ subnet, subnet_name, vpn }) =>
+  subnet && link(subnetHref({ prefix: subnet, vpn }), subnet_name ?? mono(subnet));
+
+/** @type {Column} */
+const ADDRESS = {
+  title: "Address",
+  sort: "address",
+  value: (lease) => lease.address,
+  cell: addressCell,
+};
+
+/** @type {Column} */
+const HOSTNAME = {
+  title: "Hostname",
+  sort: "hostname",
+  value: (lease) => lease.hostname,
+  cell: (lease) => clipped(lease.hostname),
+};
+
+/** @type {Column} */
+const CLIENT = {
+  title: "MAC or DUID",
+  sort: "mac",
+  optional: true,
+  value: clientId,
+  cell: (lease) => clipped(clientId(lease), mono(clientId(lease))),
+};
+
+/** @type {Column} */
+export const VENDOR = {
+  title: "Vendor",
+  sort: "vendor",
+  optional: true,
+  value: (lease) => lease.vendor,
+  cell: (lease) => clipped(lease.vendor ?? lease.vendor_class),
+};
+
+/** @type {Column} */
+export const SUBNET = {
+  title: "Subnet",
+  optional: true,
+  value: (lease) => lease.subnet,
+  cell: (lease) => clipped(lease.subnet, subnetLink(lease)),
+};
+
+/** @type {Column} */
+const STATE = {
+  title: "State",
+  sort: "state",
+  value: (lease) => lease.state,
+  cell: (lease) => stateBadge(lease.state),
+};
+
+/** @type {Column} */
+const EXPIRES = {
+  title: "Expires",
+  sort: "expires",
+  optional: true,
+  numeric: true,
+  value: ({ expires }) => expires && isoTime(expires),
+  cell: (lease) =>
+    isActive(lease) && (lease.expires ? timestamp(lease.expires, shortTime) : "Never"),
+};
+
+export const COLUMNS = [ADDRESS, HOSTNAME, CLIENT, VENDOR, SUBNET, STATE, EXPIRES];
+
+/** @type {Column[]} */
+export const EXPORT_COLUMNS = [
+  ADDRESS,
+  { title: "VPN", value: (lease) => lease.vpn },
+  HOSTNAME,
+  { title: "MAC", value: (lease) => lease.mac },
+  { title: "Client ID", value: (lease) => lease.client_id },
+  { title: "DUID", value: (lease) => lease.duid },
+  VENDOR,
+  { title: "Vendor class", value: (lease) => lease.vendor_class },
+  SUBNET,
+  { title: "Prefix pool", value: (lease) => lease.prefix_pool },
+  { title: "Reservation", value: (lease) => lease.host },
+  { title: "Circuit ID", value: (lease) => lease.circuit_id },
+  { title: "Remote ID", value: (lease) => lease.remote_id },
+  STATE,
+  EXPIRES,
+];

@@ -1,0 +1,150 @@
+// Loads the data of the lease page.
+
+import { contains } from "../../lib/addresses.js";
+import { api } from "../../lib/api.js";
+import { toRecord } from "../history/records.js";
+import { addressesOf } from "../reservations/host.js";
+import { isForOtherServer, loadMessages } from "./messages.js";
+import { identifies, isActive, isSameClient, leaseKey, lookUpLeases, toLease } from "./model.js";
+
+/** @import { Lease } from "./model.js" */
+/** @typedef {{address: string, vpn: string | null}} Target */
+/** @typedef {Awaited<ReturnType<typeof loadAddress>>} AddressInfo */
+
+const NEIGHBOUR_LIMIT = 100;
+
+/**
+ * @param {Target} target
+ * @param {AbortSignal} signal
+ */
+export async function findLease({ address, vpn }, signal) {
+  const { items } = await lookUpLeases([{ ip: address, vpn: vpn ?? "" }], signal);
+  // Free prefixes of an earlier delegated length can overlap the one that is in use.
+  return (
+    items.find(({ state }) => state !== "free") ?? items.sort((a, b) => b.starts - a.starts).at(0)
+  );
+}
+
+/**
+ * @param {{prefix?: string, contains?: string, vpn?: string | null}} query
+ * @param {AbortSignal} signal
+ */
+export async function findSubnet(query, signal) {
+  const { items } = await api.get("/v1/utilization", {
+    query: { ...query, vpn: query.vpn ?? "" },
+    signal,
+  });
+  return items.at(0);
+}
+
+/**
+ * @param {Api["HostEntry"]} host
+ * @param {string} address
+ */
+const reserves = (host, address) =>
+  addressesOf(host).some((own) => own.includes("/") ? contains(own, address.split("/")[0]) : own === address);
+
+/**
+ * @param {Api["HostEntry"][]} hosts
+ * @param {Lease} lease
+ */
+function reservationOfClient(hosts, lease) {
+  const own = hosts.filter((host) => identifies(host, lease));
+  /** @param {Api["HostEntry"]} host */
+  const subnetOf = (host) => (lease.kind === "ipv4" ? host.subnet : host.ipv6?.subnet);
+  return own.find((host) => subnetOf(host) === lease.subnet) ?? own.find((host) => !subnetOf(host));
+}
+
+/**
+ * @param {Target} target
+ * @param {AbortSignal} signal
+ */
+export async function loadAddress(target, signal) {
+  const { vpn } = target;
+  const [lease, subscriber] = await Promise.all([
+    findLease(target, signal),
+    api.get("/v1/subscribers", { query: { ip: target.address, vpn }, signal }),
+  ]);
+  const address = lease?.address ?? target.address;
+  const place = lease?.subnet ? { prefix: lease.subnet } : { contains: address.split("/")[0] };
+  /** @param {{address: string}} other */
+  const isOther = (other) => other.address !== address;
+  return {
+    address,
+    vpn,
+    lease,
+    subnet: await findSubnet({ ...place, vpn }, signal),
+    /** The reservation of the address, which may be for another client. */
+    owner: subscriber.hosts.find((host) => reserves(host, address)),
+    /** The reservation of the client, which may be for another address. */
+    host: lease && reservationOfClient(subscriber.hosts, lease),
+    otherLeases: [...subscriber.leases, ...subscriber.leases6]
+      .map(toLease)
+      .filter(isActive)
+      .filter(isOther),
+    pastLeases: [...subscriber.history, ...subscriber.history6].map(toRecord).filter(isOther),
+    isTruncated: subscriber.truncated,
+  };
+}
+
+/**
+ * Only the search returns the vendor and reservations in network.toml. For IPv6, it scans a subnet.
+ * @param {Lease} lease
+ * @param {AbortSignal} signal
+ */
+export async function loadSummary(lease, signal) {
+  const { address, kind, vpn } = lease;
+  const subnet = kind === "ipv4" ? `${address}/32` : lease.subnet;
+  const query = { text: address, kind, subnet, vpn: vpn ?? "" };
+  const { items } = await api.get("/v1/search/all-leases", { query, signal });
+  return items.find((item) => leaseKey(item) === leaseKey(lease)) ?? null;
+}
+
+/**
+ * @param {Lease} lease
+ * @param {AbortSignal} signal
+ */
+export async function loadDnsName({ address, kind, vpn }, signal) {
+  if (kind === "prefix") return null;
+  const { items } = await api.get(kind === "ipv4" ? "/v1/dns" : "/v1/dns6", {
+    query: { ip: address, vpn },
+    signal,
+  });
+  return items.at(0) ?? null;
+}
+
+/**
+ * The active leases of other clients behind the same modem or switch.
+ * @param {Lease} lease
+ * @param {AbortSignal} signal
+ */
+export async function loadNeighbours(lease, signal) {
+  const { remote_id } = lease;
+  const { items, isTruncated } = await lookUpLeases(
+    remote_id ? [{ remote_id }] : [],
+    signal,
+    NEIGHBOUR_LIMIT,
+  );
+  return {
+    items: items.filter((other) => isActive(other) && !isSameClient(lease, other)),
+    isTruncated,
+  };
+}
+
+/**
+ * The messages of the lease's client or, without a lease, those that requested the address.
+ * @param {Target} target
+ * @param {AbortSignal} signal
+ */
+export async function loadClientMessages(target, signal) {
+  const { mac, duid } = (await findLease(target, signal)) ?? {};
+  const keys = [...(mac ? [{ mac }] : []), ...(duid ? [{ duid }] : [])];
+  const { items, unreachable } = await loadMessages(
+    keys.length ? keys : [{ ip: target.address.split("/")[0] }],
+    signal,
+  );
+  return {
+    items: items.filter((item) => !isForOtherServer(item) && (item.vpn ?? null) === target.vpn),
+    unreachable,
+  };
+}
