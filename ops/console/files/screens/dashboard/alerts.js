@@ -7,7 +7,7 @@ import { badge, rich } from "../../components/text.js";
 import { h } from "../../lib/dom.js";
 import { capitalize } from "../../lib/format.js";
 import { href, subnetHref } from "../../lib/location.js";
-import { hasRole, may } from "../../lib/session.js";
+import { may } from "../../lib/session.js";
 import { shortTime } from "../../lib/time.js";
 import { createCluster, declarePartnerDown, resumeService, undrain } from "../cluster/actions.js";
 
@@ -36,10 +36,9 @@ function actionOf({ kind, reason, member, subnet, vpn, advice }) {
   if (kind === "pool_full" || kind === "pool_filling") {
     if (!subnet)
       return ["View subnets", href("subnets", { sort: "utilization", descending: true })];
-    return [
-      hasRole("network") ? "Extend pool" : "View subnet",
-      subnetHref({ prefix: subnet, vpn }),
-    ];
+    return may("network")
+      ? ["Extend pool", href("edit-subnet", { prefix: subnet, vpn })]
+      : ["View subnet", subnetHref({ prefix: subnet, vpn })];
   }
   if (kind === "default_limit" || (kind === "unserved" && reason !== "send_failed"))
     return ["View clients", href("unserved")];

@@ -1,7 +1,7 @@
 // The dashboard: are all clients served, and would they be if a member failed?
 
 import { button, segmented } from "../../components/button.js";
-import { card, columns, pageHeader } from "../../components/layout.js";
+import { card, columns, pageHeader, stack } from "../../components/layout.js";
 import { emptyState, whenLoaded } from "../../components/states.js";
 import { table } from "../../components/table.js";
 import { link, rich } from "../../components/text.js";
@@ -12,6 +12,7 @@ import { CACHED, POLL_SECONDS, status } from "../../lib/status.js";
 import { NAME, ROLE, STATUS, UPTIME, safeToStopColumn } from "../cluster/columns.js";
 import { alertsCard } from "./alerts.js";
 import { activityCharts } from "./charts.js";
+import { eventsCard } from "./events.js";
 import { keyFigures } from "./figures.js";
 import { poolsCard } from "./pools.js";
 
@@ -71,6 +72,7 @@ export default function dashboard(view) {
     RELAYS_POLL_SECONDS,
   );
   const drawCharts = activityCharts(view, activity);
+  const drawEvents = eventsCard(view);
   const drawPools = poolsCard(view);
 
   /** @param {string} value */
@@ -84,7 +86,7 @@ export default function dashboard(view) {
     config_revision > 0 ? drawCharts() : firstSteps(),
     // An outdated "safe to stop" could cause an outage.
     columns(
-      membersCard(members, redundancy.error ? undefined : redundancy.data),
+      stack(membersCard(members, redundancy.error ? undefined : redundancy.data), drawEvents()),
       config_revision > 0 && drawPools(),
     ),
   ];
