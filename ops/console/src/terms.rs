@@ -61,7 +61,10 @@ impl Term {
 
     /// True if the text has the word, in upper or lower case.
     pub fn is_in_text(&self, text: impl AsRef<[u8]>) -> bool {
-        text.as_ref().windows(self.text.len()).any(|part| part.eq_ignore_ascii_case(&self.text))
+        // Ignoring the case bit of the first byte rejects most positions with one comparison.
+        let first = self.text[0] | 0x20;
+        let mut parts = text.as_ref().windows(self.text.len());
+        parts.any(|part| part[0] | 0x20 == first && part.eq_ignore_ascii_case(&self.text))
     }
 
     /// True if the hexadecimal form of these octets has the word, whatever its separators are.

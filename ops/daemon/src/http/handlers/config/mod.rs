@@ -138,7 +138,7 @@ async fn show(
         Some(number) => earlier(&api, number).await?,
     };
     let source = match query.secrets {
-        false => ops_config::without_secrets(&stored_text(&revision.source)?),
+        false => super::network::redacted(&api, revision.source.clone()).await?.to_string(),
         true => readable_text(&api, &revision.source)?,
     };
     let tag = ops_config::revision_tag(&revision);

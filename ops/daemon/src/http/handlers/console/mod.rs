@@ -57,11 +57,15 @@ fn send(name: &str, headers: &HeaderMap) -> Result<Response, ApiError> {
     })
 }
 
-/// Fills the caches that the page of a subnet reads, so that it need not wait for a large
+/// Fills the caches that the screens read, so that they need not wait for a large
 /// network.toml to be parsed. A member whose console nobody opens spends no memory on them.
 pub(super) async fn read_ahead(api: Api) {
-    // The calls that need them report errors.
-    let _ = network::objects(&api, ops_config::edit::Family::Ipv4).await;
-    let _ = network::option_names(&api).await;
     blocking(crate::makers::installed).await;
+    // The calls that need them report errors.
+    for family in ops_config::edit::Family::ALL {
+        let _ = network::objects(&api, family).await;
+    }
+    let _ = network::option_names(&api).await;
+    let _ = network::option_names6(&api).await;
+    let _ = network::redacted(&api, super::config::in_force(&api).source).await;
 }

@@ -15,7 +15,7 @@ pub(super) use change::{ChangeQuery, Changer};
 use ops_api::network::NetworkOutcome;
 use ops_config::edit::Family;
 pub(crate) use state::NetworkState;
-pub(super) use state::{objects, option_names, option_names6};
+pub(super) use state::{objects, option_names, option_names6, redacted};
 
 pub(super) fn routes() -> Vec<Route> {
     let of_families = Family::ALL.into_iter().flat_map(|family| {

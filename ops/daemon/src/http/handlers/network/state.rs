@@ -20,6 +20,7 @@ pub(crate) struct NetworkState {
     objects6: Cache<NetworkObjects>,
     option_names: Cache<Vec<OptionName>>,
     option_names6: Cache<Vec<OptionName>>,
+    redacted: Cache<String>,
     /// Held during a change, so that the callers of one member do not overtake each other.
     pub(super) turn: Mutex<()>,
 }
@@ -42,13 +43,26 @@ pub(crate) async fn option_names6(api: &Api) -> Result<Arc<Vec<OptionName>>, Api
     cached(api, &api.network.option_names6, |text| Ok(ops_config::option_names6(text))).await
 }
 
+/// Returns the text of any revision without its secrets.
+pub(crate) async fn redacted(api: &Api, source: Octets) -> Result<Arc<String>, ApiError> {
+    cached_for(source, &api.network.redacted, |text| Ok(ops_config::without_secrets(text))).await
+}
+
 async fn cached<T: Send + Sync + 'static>(
     api: &Api,
     cache: &Cache<T>,
     read: impl FnOnce(&str) -> Result<T, ApiError> + Send + 'static,
 ) -> Result<Arc<T>, ApiError> {
-    let mut cache = cache.lock().await;
     let source = api.backend.read(|view| view.globals().settings.source.clone());
+    cached_for(source, cache, read).await
+}
+
+async fn cached_for<T: Send + Sync + 'static>(
+    source: Octets,
+    cache: &Cache<T>,
+    read: impl FnOnce(&str) -> Result<T, ApiError> + Send + 'static,
+) -> Result<Arc<T>, ApiError> {
+    let mut cache = cache.lock().await;
     if let Some((_, value)) = cache.as_ref().filter(|(known, _)| *known == source) {
         return Ok(value.clone());
     }
