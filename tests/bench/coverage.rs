@@ -7,12 +7,12 @@ use std::num::NonZeroU32;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use tests::cluster::{Cluster, NETWORK, wait_until_redundant};
 use tests::load::{self, LoadOptions};
 use tests::wait;
 
-use crate::measure::process_seconds;
+use crate::measure::cluster_seconds;
 use crate::report::{median, thousands};
 
 const RELAYS: u32 = 10_000;
@@ -68,8 +68,7 @@ impl Pair {
     }
 
     fn seconds(&self) -> Result<f64> {
-        let processes = self.cluster.members.iter().map(|member| member.process_id());
-        processes.map(|id| process_seconds(id.context("a member has stopped")?)).sum()
+        cluster_seconds(&self.cluster)
     }
 }
 

@@ -12,6 +12,7 @@ mod bindings;
 mod case;
 mod console;
 mod coverage;
+mod dashboards;
 mod failover;
 mod history;
 mod ipv6;

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use serde_json::Value;
+use tests::cluster::Cluster;
 
 use crate::case::{Case, Lab, RunningCase};
 
@@ -221,6 +222,12 @@ pub(crate) fn take_with(
 /// Returns the processor seconds that all servers of the case have used.
 pub(crate) fn servers_seconds(running: &RunningCase<'_>) -> Result<f64> {
     running.processes()?.iter().map(|(_, id)| process_seconds(*id)).sum()
+}
+
+/// Returns the CPU seconds that all members of a cluster on loopback have used.
+pub(crate) fn cluster_seconds(cluster: &Cluster) -> Result<f64> {
+    let processes = cluster.members.iter().map(|member| member.process_id());
+    processes.map(|id| process_seconds(id.context("a member has stopped")?)).sum()
 }
 
 /// Returns the processor seconds that a process has used.

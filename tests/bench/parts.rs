@@ -46,7 +46,7 @@ pub(crate) enum Part {
     Overload,
     /// A network.toml with thousands of subnets
     LargeConfig,
-    /// The console's page of a full /16 in a large site, in Chromium
+    /// The console's screens in a large site, and the CPU time of open dashboards
     Console,
     /// leasehold-relay beside ISC dhcrelay
     RelayAgents,
@@ -72,7 +72,7 @@ impl Part {
             Part::Bindings => &[SINGLE, PAIR, KEA],
             Part::Leasequery => &[SINGLE, NULL_SERVER, ISC],
             Part::Growth | Part::History | Part::LargeConfig => &[SINGLE],
-            Part::Console => &[SINGLE],
+            Part::Console => &[PAIR],
             Part::Join => &[WITNESS],
             Part::SlowDisk | Part::Overload | Part::Routes | Part::Coverage => &[PAIR],
             Part::Restarts => &[PAIR, WITNESS],
@@ -189,7 +189,7 @@ impl<'a> Bench<'a> {
                 }
             }
             Part::Console => {
-                let load = |_: &Case| console::measure(&lab.leasehold, subnets, bindings);
+                let load = |_: &Case| console::measure(subnets, bindings, rounds);
                 out.extend(self.each(&cases, load));
             }
             Part::RelayAgents => {
