@@ -69,6 +69,10 @@ pub struct LeaseSummary {
     pub circuit_id: Option<String>,
     /// The remote ID, as text or as hexadecimal with a `0x` prefix.
     pub remote_id: Option<String>,
+    /// The relay agent's giaddr (DHCPv4) or link-address (DHCPv6); null if there is none.
+    pub relay: Option<String>,
+    /// The identity association ID (IAID); null for IPv4.
+    pub iaid: Option<u32>,
     /// The client's subnet; null if it is unknown or no longer configured.
     pub subnet: Option<String>,
     /// The subnet's name; null if no name is set.
