@@ -74,10 +74,10 @@ export function sidebar(isOpen, toggle) {
       "button",
       {
         class: "icon-button menu-button",
-        "aria-label": "Menu",
         "aria-expanded": String(isOpen),
         onclick: toggle,
       },
+      spoken("Menu"),
       alertCount(),
       icon(isOpen ? "close" : "menu"),
     ),
