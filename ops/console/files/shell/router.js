@@ -53,5 +53,9 @@ export async function openScreen() {
 
 /** Loads the other screens ahead of time, so that they open at once, even during an outage. */
 export async function preloadScreens() {
-  for (const route of ROUTES.values()) await route.load();
+  try {
+    for (const route of ROUTES.values()) await route.load();
+  } catch {
+    // The member is not responding. The remaining screens load when they are opened.
+  }
 }

@@ -8,7 +8,7 @@ import { link, rich } from "../../components/text.js";
 import { api } from "../../lib/api.js";
 import { href, setParams } from "../../lib/location.js";
 import { hasRole } from "../../lib/session.js";
-import { CACHED, POLL_SECONDS, status } from "../../lib/status.js";
+import { CACHED, POLL_SECONDS, staleSince, status } from "../../lib/status.js";
 import { NAME, ROLE, STATUS, UPTIME, safeToStopColumn } from "../cluster/columns.js";
 import { alertsCard } from "./alerts.js";
 import { activityCharts } from "./charts.js";
@@ -86,7 +86,10 @@ export default function dashboard(view) {
     config_revision > 0 ? drawCharts() : firstSteps(),
     // An outdated "safe to stop" could cause an outage.
     columns(
-      stack(membersCard(members, redundancy.error ? undefined : redundancy.data), drawEvents()),
+      stack(
+        membersCard(members, redundancy.error || staleSince ? undefined : redundancy.data),
+        drawEvents(),
+      ),
       config_revision > 0 && drawPools(),
     ),
   ];
