@@ -7,15 +7,7 @@
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 bin=${LEASEHOLD_BIN:-${CARGO_TARGET_DIR:-$here/../../target}/debug/leasehold}
-version=$(sha256sum <"$here/package-lock.json" | cut -c 1-16)
-tools=${XDG_CACHE_HOME:-$HOME/.cache}/leasehold/single-sign-on/$version
-command -v npm >/dev/null || "$here/../install-packages.sh" node
-if [ ! -e "$tools/installed" ]; then
-  mkdir -p "$tools"
-  cp "$here"/package{,-lock}.json "$tools"
-  (cd "$tools" && npm ci --include=dev --ignore-scripts --loglevel=error >/dev/null)
-  touch "$tools/installed"
-fi
+tools=$("$here/../install-npm-packages.sh" "$here")
 
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
