@@ -21,7 +21,7 @@ BUILD=(build-essential pkg-config clang libclang-dev curl ca-certificates tzdata
 PEERS=(iproute2 nftables ethtool procps socat jq iputils-ping iputils-arping tcpdump tshark isc-dhcp-relay isc-dhcp-client udhcpc
   dhcpcd-base systemd systemd-container debootstrap skopeo podman openssl expect isc-dhcp-server kea-dhcp4-server kea-admin kea-common kea-doc knot knot-dnsutils age
   dnsmasq-base python3 lintian e2fsprogs rpm kea-dhcp6-server wide-dhcpv6-client dibbler-client ansible-core)
-CONSOLE=(chromium chromium-driver python3-selenium ieee-data)
+CONSOLE=(chromium chromium-driver python3-selenium python3-pytest fonts-open-sans ieee-data)
 
 [ $# -gt 0 ] || set -- build peers
 wanted=()

@@ -29,7 +29,6 @@ jobs:
           - imports
           - packages
           - alerts
-          - console
           - schemathesis
           - audit
     runs-on: ubuntu-24.04

@@ -1,22 +1,20 @@
 #!/usr/bin/env bash
-# run.sh: uses the console in Chromium as people do, with a cluster that loses its leader meanwhile, and as the
-# help desk of a campus and of a dual-stack provider. Then it measures the first view of a member with
-# a million leases.
+# run.sh: tests the web console in Chromium, against real members on loopback.
 #
-# Usage: run.sh [FOLDER]   (writes a picture of each screen into FOLDER)
-# Needs Debian's packages chromium, chromium-driver, python3-selenium and ieee-data, and installs them if they are missing.
-# UPDATE_DOCS=1 writes the pictures in docs/pictures.
-# Environment: LEASEHOLD_BIN, default: debug/ in the target folder. CONSOLE_URL and CONSOLE_DATA use the
-# member there, with that data directory, instead of a new cluster.
-# Exit status: 0 everything worked.
+# Usage: run.sh [PYTEST ARGUMENT...]   (for example: run.sh test_leases.py -k release)
+# Installs missing Debian packages, and axe-core from npm into leasehold/console of the cache.
+# Environment:
+#   LEASEHOLD_BIN     the program to test; default: debug/leasehold in the target folder
+#   CONSOLE_PICTURES  a folder for screenshots of each checked screen and each failure
+#   CONSOLE_TIMEOUT   how many seconds a test waits for each result; default: 60
+# Exit status: that of pytest.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 "$here/../install-packages.sh" console
-bin=${LEASEHOLD_BIN:-${CARGO_TARGET_DIR:-$here/../../target}/debug/leasehold}
-# Debian's Selenium belongs to Debian's Python.
-/usr/bin/python3 "$here/console.py" "$bin" "$@"
-if [ -z "${CONSOLE_URL:-}" ]; then
-  /usr/bin/python3 "$here/campus.py" "$bin" "$@"
-  /usr/bin/python3 "$here/dual_stack.py" "$bin" "$@"
-  /usr/bin/python3 "$here/large_site.py" "$bin"
-fi
+LEASEHOLD_BIN=$(realpath "${LEASEHOLD_BIN:-${CARGO_TARGET_DIR:-$here/../../target}/debug/leasehold}")
+CONSOLE_PICTURES=${CONSOLE_PICTURES:+$(realpath -m "$CONSOLE_PICTURES")}
+CONSOLE_TOOLS=$("$here/../install-npm-packages.sh" "$here")
+export LEASEHOLD_BIN CONSOLE_PICTURES CONSOLE_TOOLS
+cd "$here"
+# Debian's Selenium is installed for Debian's Python.
+exec /usr/bin/python3 -B -m pytest "$@"

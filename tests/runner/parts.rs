@@ -189,14 +189,11 @@ pub(crate) const PARTS: &[Part] = &[
     },
     Part {
         name: "browser",
-        about: "the console in Chromium",
-        steps: &[Script(
-            "browser",
-            "/usr/bin/python3 -B tests/console/console.py \"$LEASEHOLD_BIN\"",
-        )],
-        packages: &["console"],
+        about: "the console in Chromium (CONSOLE_PICTURES)",
+        steps: &[Script("browser", "tests/console/run.sh")],
+        packages: &["console", "node"],
         needs_root: false,
-        // The disk load of other parts costs the cluster its quorum, and it then refuses changes.
+        // The load of other parts can cost a cluster its quorum, and it then refuses changes.
         alone: true,
         ..SYSTEM
     },
@@ -367,15 +364,6 @@ pub(crate) const PARTS: &[Part] = &[
         about: "each alert is triggered by its fault, in a real Prometheus",
         steps: &[Script("alerts", "tests/monitoring/alerts.sh")],
         ..LONG_AS_ROOT
-    },
-    Part {
-        name: "console",
-        about: "all browser tests, and a site with a million leases (CONSOLE_PICTURES)",
-        steps: &[Script(
-            "console",
-            "tests/console/run.sh ${CONSOLE_PICTURES:+\"$CONSOLE_PICTURES\"}",
-        )],
-        ..LONG
     },
     Part {
         name: "schemathesis",

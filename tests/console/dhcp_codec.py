@@ -1,1 +1,0 @@
-../harness/dhcp_codec.py

@@ -1,0 +1,128 @@
+"""The dashboard: key figures, alerts, charts, members and pools."""
+
+import re
+
+import pytest
+from harness import Keys, until
+from harness.sites import populate
+
+MEMBERS, POOLS = "Cluster members", "Pool utilization"
+
+
+@pytest.fixture
+def server(empty):
+    """A single server that has only the sample leases."""
+    empty.create_cluster()
+    populate(empty)
+    return empty
+
+
+def open_dashboard(browser, member, role="admin"):
+    browser.sign_in(member, role)
+    browser.open("dashboard")
+
+
+def wait_for_status(browser, service, redundancy):
+    expected = (service, redundancy)
+    until(lambda: (browser.fact("Service"), browser.fact("Redundancy")) == expected, f"the status {expected}")
+
+
+def test_new_member_leads_to_the_first_subnet(browser, empty):
+    open_dashboard(browser, empty)
+    assert browser.fact("Service") == "Not started"
+    browser.press("Create cluster")
+    browser.see("No subnets yet")
+    assert empty.get("/v1/cluster")["cluster"]
+    browser.check("dashboard-no-subnets")
+    browser.press("Add subnet")
+    browser.find("Prefix")
+
+
+def test_lease_counts_follow_both_families(browser, server):
+    open_dashboard(browser, server)
+    wait_for_status(browser, "Healthy", "Unavailable")
+    browser.see("6 IPv4 · 3 IPv6")
+    server.samples.laptop.release()
+    server.client6().lease()
+    browser.see("5 IPv4 · 5 IPv6")
+    assert browser.fact("Active leases") == "10"
+
+
+def test_chart_on_a_witness_shows_the_traffic_of_the_servers(browser, cluster):
+    clients = [cluster.a.samples.router4, cluster.a.samples.router6]
+    open_dashboard(browser, cluster.witness)
+
+    def newest_point_has_both_families():
+        for client in clients:
+            client.renew()
+        browser.script("document.querySelector('.chart [tabindex]')?.focus()")
+        browser.keys(Keys.RIGHT)
+        rates = re.findall(r"DHCPv[46] ?([\d.]+) /s", browser.text(".tooltip"))
+        return len(rates) == 2 and all(map(float, rates))
+
+    until(newest_point_has_both_families, "rates for DHCPv4 and DHCPv6")
+    browser.see("Since ")
+    assert re.fullmatch(r"[\d.,]+ ms", browser.fact("ACK latency, p99"))
+    browser.check("dashboard-chart-values")
+
+
+def test_time_range_is_requested_and_survives_a_reload(console):
+    console.open("dashboard")
+    for name, query in (("1 h", "?range=1h"), ("24 h", "?range=24h")):
+        console.press(name)
+        console.received(f"/v1/activity{query}")
+    console.reload()
+    assert console.texts("#view [aria-pressed=true]") == ["24 h"]
+
+
+def test_full_pool_impairs_the_service(browser, server):
+    server.client("Kiosks").lease()
+    assert server.client("Kiosks").discover() is None
+    open_dashboard(browser, server, "read")
+    wait_for_status(browser, "Impaired", "Unavailable")
+    until(lambda: browser.rows(POOLS)[0]["Used"] == "100%", "the full pool to be first")
+    browser.find("View subnet")
+    assert "Alerts" in browser.text("#sidebar")
+
+    assert browser.texts(".alerts details p") == []
+    browser.press(browser.texts(".alerts summary")[0])
+    assert "Enlarge the pool" in browser.text(".alerts details p")
+    browser.check("dashboard-alert")
+
+    open_dashboard(browser, server, "network")
+    browser.press("Extend pool")
+    assert browser.value("Pools") == "10.24.12.2-10.24.12.2"
+
+
+def test_filter_finds_pools_beyond_the_first_ten(browser, server):
+    subnet = '[[subnet]]\nname = "floor-{0}"\nprefix = "10.25.{0}.0/24"\npools = ["10.25.{0}.10-10.25.{0}.99"]\n'
+    server.configure(server.configuration() + "".join(map(subnet.format, range(12))))
+    open_dashboard(browser, server)
+    names = browser.column(POOLS, "Name")
+    assert len(names) == 10 and "homes" in " ".join(names) and "floor-11" not in names
+    browser.fill("Filter pools", "floor-11")
+    until(lambda: browser.column(POOLS, "Name") == ["floor-11"], "one pool")
+
+
+def test_failover_degrades_redundancy_but_not_service(browser, cluster):
+    open_dashboard(browser, cluster.a)
+    wait_for_status(browser, "Healthy", "Healthy")
+    until(lambda: browser.column(MEMBERS, "Safe to stop") == ["Yes"] * 3, "all members to be safe to stop")
+    cluster.b.kill()
+    wait_for_status(browser, "Healthy", "Degraded")
+    browser.see("1 of 2 servers active", "2 of 3 members reachable", "No current data from dhcp-b")
+    until(lambda: browser.column(MEMBERS, "Safe to stop")[::2] == ["No", "No"], "the survivors to be needed")
+    assert "dhcp-b" in browser.text(".alerts")
+    cluster.restore()
+    wait_for_status(browser, "Healthy", "Healthy")
+
+
+def test_alert_returns_a_drained_server_to_service(browser, own_cluster):
+    own_cluster.a.post("/v1/cluster/drain", {"member": own_cluster.b.id})
+    open_dashboard(browser, own_cluster.a, "read")
+    browser.find("View cluster")
+    assert not browser.has("Undrain")
+    open_dashboard(browser, own_cluster.a, "operate")
+    browser.press("Undrain")
+    browser.see("2 of 2 servers active")
+    assert not any(member["drain"] for member in own_cluster.a.get("/v1/cluster")["members"])
