@@ -11,6 +11,8 @@ CARGO := storage/bin/cargo
 RUNNER = $(CARGO_TARGET_DIR)/debug/leasehold-tests $(if $(TEST_PROFILE),--profile $(TEST_PROFILE))
 
 DEMO_OPTIONS ?=
+# How many seconds of demo traffic the charts of `make pictures` show.
+WARM_UP ?= 900
 PACKAGES ?= target/packages
 BENCH_OPTIONS ?= --page docs/develop/performance.md
 # A commit that `make bench` measures in the same turns; none: no comparison.
@@ -20,16 +22,17 @@ PARTS ?=
 # The cargo profile to test; none: that of each part.
 TEST_PROFILE ?=
 # Parts of test-long that are also targets.
-LONG_PARTS := simulate mutations endurance soak imports alerts fuzz schemathesis console
+LONG_PARTS := simulate mutations endurance soak imports alerts fuzz schemathesis
 
 .PHONY: help toolchain compilers build demo package test test-system test-long $(LONG_PARTS)
-.PHONY: upgrade machines audit bench docs lint fix shell
+.PHONY: upgrade machines audit bench console docs pictures lint fix shell
 
 help:
 	@echo "make demo         build, then run two servers, a witness and clients (DEMO_OPTIONS=...)"
 	@echo "make package      build optimized packages, archives and a container image (PACKAGES=FOLDER;"
 	@echo "                  TRAINING=no compiles once instead of twice, but the server is slower)"
 	@echo "make docs         build the manual as a searchable site in target/manual, and check its links"
+	@echo "make pictures     take the screenshots in docs/pictures from a demo run (WARM_UP=SECONDS)"
 	@echo
 	@echo "make test         unit tests, simulations, conformance and clusters on loopback; needs no root"
 	@echo "make test-system  real clients and servers, packages, QEMU and a browser; needs root"
@@ -37,6 +40,7 @@ help:
 	@echo "                  PARTS=list describes the parts of a tier, and PARTS='a b' runs some of them."
 	@echo "                  These parts of test-long are also targets:"
 	@echo "                  $(LONG_PARTS) audit"
+	@echo "make console      test the web console in Chromium (CONSOLE_PICTURES=FOLDER saves screenshots)"
 	@echo "make upgrade      test rolling upgrades from 0.1.0 and 0.2.0; needs root"
 	@echo "make machines     test the optimized packages in containers and QEMU; needs root"
 	@echo "make bench        measure speed against Kea and dhcpd, and write docs/develop/performance.md; needs"
@@ -70,11 +74,19 @@ package: compilers
 docs:
 	@ops/manual/build.sh
 
+pictures: build
+	@tests/install-packages.sh console demo
+	/usr/bin/python3 -B tests/console/pictures.py --warm-up $(WARM_UP) \
+		$(or $(LEASEHOLD_BIN),$(CARGO_TARGET_DIR)/debug/leasehold) docs/pictures
+
 test test-system test-long: build
 	@$(RUNNER) $@ $(PARTS)
 
 $(LONG_PARTS): build
 	@$(RUNNER) test-long $@
+
+console: build
+	@$(RUNNER) test-system browser
 
 upgrade: build
 	@$(RUNNER) test-long upgrade-0.1.0 upgrade-0.2.0
