@@ -125,10 +125,17 @@ function readFields(data, initial) {
  * @returns {import("../../components/change-check.js").Change}
  */
 function save({ before, ...json }) {
-  return (query) => {
+  return async (query) => {
     const request = { json, query: { ...query, before } };
-    if (!json.version) return api.post("/v1/classes", request);
-    return api.put("/v1/classes/{name}", { ...request, path: { name: json.name } });
+    const outcome = json.version
+      ? await api.put("/v1/classes/{name}", { ...request, path: { name: json.name } })
+      : await api.post("/v1/classes", request);
+    // A dry run does not evaluate classes against existing leases.
+    if (json.ignore)
+      outcome.warnings.push(
+        "Ignored clients are not counted above. They lose their addresses when their leases expire.",
+      );
+    return outcome;
   };
 }
 
