@@ -10,6 +10,12 @@ import { tabHref } from "./links.js";
 /** @param {Api["Config"]} config */
 export const etagOf = ({ tag }) => `"${tag}"`;
 
+/**
+ * The caller without its address.
+ * @param {Api["ConfigRevisionEntry"]} entry
+ */
+export const authorOf = ({ caller }) => caller.replace(/ at \S+$/, "");
+
 /** @param {{revision: number}} outcome */
 export function reportApplied({ revision }) {
   toast([

@@ -14,6 +14,7 @@ import { h } from "../../lib/dom.js";
 import { count } from "../../lib/format.js";
 import { may } from "../../lib/session.js";
 import { time } from "../../lib/time.js";
+import { authorOf } from "./changes.js";
 import { newDraft, storedDraft } from "./draft.js";
 import { Editing } from "./editing.js";
 import { goToLine, textEditor } from "./text-editor.js";
@@ -81,14 +82,14 @@ function mergeWith(editing, config) {
  * @param {NonNullable<Editing["conflict"]>} conflict
  */
 function conflictDetails(editing, { config, changes }) {
-  const { revision, caller, changed, message } = config;
+  const { revision, changed, message } = config;
   const warning = notice(
     "warning",
     h("strong", {}, "The configuration changed while you were editing."),
     h(
       "p",
       {},
-      `${caller} applied revision ${revision} at ${time(changed)}`,
+      `${authorOf(config)} applied revision ${revision} at ${time(changed)}`,
       message ? `: ${message}` : ".",
     ),
   );

@@ -10,6 +10,7 @@ import {
 import { whenLoaded } from "../../components/states.js";
 import { ApiError, api } from "../../lib/api.js";
 import { optionText, parseOption } from "../../lib/option-values.js";
+import { etagOf } from "./changes.js";
 import { EntryForm } from "./entry-form.js";
 import { tabHref } from "./links.js";
 
@@ -29,14 +30,17 @@ async function loadOption(family, name) {
 }
 
 /**
- * Global options have no version for the member to check, so the saved value is compared instead.
+ * Global options have no version of their own. This returns the ETag of a revision in which the
+ * option still has its base value, so that unrelated changes cause no conflict.
  * @param {Family} family
  * @param {string} name
  * @param {Option} base
+ * @param {import("../../components/change-check.js").ChangeQuery} query
  */
-async function ensureUnchanged(family, name, base) {
+async function precondition(family, name, base, { dry_run }) {
+  const etag = dry_run ? null : etagOf(await api.get("/v1/config"));
   const { value } = await loadOption(family, name);
-  if (JSON.stringify(value) === JSON.stringify(base.value)) return;
+  if (JSON.stringify(value) === JSON.stringify(base.value)) return etag;
   if (base.name) throw new ApiError(412, { detail: `Someone else changed ${name}.` });
   throw new ApiError(409, { detail: `${name} is already set. Edit the existing option instead.` });
 }
@@ -99,12 +103,12 @@ export function optionForm(view) {
       ),
     read: (data, initial) => read(data, initial, catalog.data),
     save: (mine, base) => async (query) => {
-      await ensureUnchanged(family, mine.name, base);
-      return api.put(PATHS[family], { path: { name: mine.name }, query, json: mine });
+      const ifMatch = await precondition(family, mine.name, base, query);
+      return api.put(PATHS[family], { path: { name: mine.name }, query, json: mine, ifMatch });
     },
     remove: (base) => async (query) => {
-      await ensureUnchanged(family, name, base);
-      return api.delete(PATHS[family], { path: { name }, query });
+      const ifMatch = await precondition(family, name, base, query);
+      return api.delete(PATHS[family], { path: { name }, query, ifMatch });
     },
     removalEffect:
       "From their next renewal, clients only receive this option if a subnet, class or reservation sets it.",

@@ -24,6 +24,7 @@ async function load(wanted, signal) {
   const previous = config.revision > 1 ? await optional(get(config.revision - 1)) : { source: "" };
   return {
     config,
+    activeRevision: active.revision,
     changes: previous && compare(previous.source, config.source),
     laterChanges: config.revision < active.revision && compare(config.source, active.source),
   };
@@ -36,17 +37,14 @@ async function load(wanted, signal) {
 async function rollBack({ revision, source }, signal) {
   const active = await api.get("/v1/config", { signal });
   const request = { json: { revision }, ifMatch: etagOf(active) };
-  await confirmChange(
-    ({ dry_run }) => api.post("/v1/config/rollback", { ...request, query: { dry_run } }),
-    {
-      title: `Roll back to revision ${revision}?`,
-      action: "Roll back",
-      content: [
-        h("p", {}, "This creates a new revision with the following changes."),
-        diffView("Rollback changes", compare(active.source, source)),
-      ],
-    },
-  );
+  await confirmChange((query) => api.post("/v1/config/rollback", { ...request, query }), {
+    title: `Roll back to revision ${revision}?`,
+    action: "Roll back",
+    content: [
+      h("p", {}, "This creates a new revision with the following changes."),
+      diffView("Rollback changes", compare(active.source, source)),
+    ],
+  });
 }
 
 /**
@@ -80,6 +78,7 @@ function revisionCard({ config, changes, laterChanges }, signal) {
 export function revisionDetails(view) {
   const resource = view.load((signal) => load(Number(view.params.get("revision")), signal));
   return {
+    activeRevision: () => resource.data?.activeRevision,
     /** @param {number} revision */
     async select(revision) {
       setParams({ revision });

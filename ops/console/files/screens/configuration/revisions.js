@@ -7,8 +7,8 @@ import { emptyState } from "../../components/states.js";
 import { badge, timestamp } from "../../components/text.js";
 import { api } from "../../lib/api.js";
 import { localPage } from "../../lib/paging.js";
-import { status } from "../../lib/status.js";
 import { isoTime, shortTime } from "../../lib/time.js";
+import { authorOf } from "./changes.js";
 import { revisionDetails } from "./revision.js";
 
 /** @typedef {Api["ConfigRevisionEntry"]} Revision */
@@ -17,10 +17,10 @@ import { revisionDetails } from "./revision.js";
 const REQUEST_LIMIT = 10_000;
 
 /**
- * @param {(revision: number) => unknown} select
+ * @param {ReturnType<typeof revisionDetails>} details
  * @returns {Column[]}
  */
-function revisionColumns(select) {
+function revisionColumns({ select, activeRevision }) {
   /** @param {Revision} entry */
   const numberCell = ({ revision }) =>
     row(
@@ -28,12 +28,18 @@ function revisionColumns(select) {
         kind: "link",
         label: `Revision #${revision}`,
       }),
-      revision === status.data?.cluster.config_revision && badge("good", "Active"),
+      revision === activeRevision() && badge("good", "Active"),
     );
   return [
     { title: "Revision", sort: "revision", value: ({ revision }) => revision, cell: numberCell },
     { title: "Description", sort: "message", value: ({ message }) => message },
-    { title: "Author", sort: "caller", value: ({ caller }) => caller, optional: true },
+    {
+      title: "Author",
+      sort: "caller",
+      value: ({ caller }) => caller,
+      cell: authorOf,
+      optional: true,
+    },
     {
       title: "Applied",
       value: ({ changed }) => isoTime(changed),
@@ -71,7 +77,7 @@ async function loadPage(query, shown, signal) {
 /** @param {View} view */
 export function revisionsTab(view) {
   const details = revisionDetails(view);
-  const shown = revisionColumns(details.select);
+  const shown = revisionColumns(details);
   const list = new List(view, {
     label: "Revisions",
     key: "revisions",
