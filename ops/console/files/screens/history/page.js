@@ -52,7 +52,7 @@ export default function historyScreen(view) {
   const typedTime = view.params.get("at") ?? "";
   const { at, problem } = parseTime(typedTime);
   const question = { text: view.params.get("q")?.trim() ?? "", at, vpn: view.params.get("vpn") };
-  const list = recordList(view, { label: "Lease history" });
+  const list = recordList(view, { label: "Lease history", key: "records" });
   const history = view.load(async (signal) => {
     const records = await searchRecords(question, signal);
     await list.setRows(records.items);

@@ -58,7 +58,7 @@ const COLUMNS = [
 
 /**
  * @param {View} view
- * @param {{label: string, key?: string}} options
+ * @param {{label: string, key: string}} options
  */
 export const recordList = (view, options) =>
   new LocalList(view, {

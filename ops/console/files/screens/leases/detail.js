@@ -130,10 +130,7 @@ function messageSection(view, target) {
   }, POLL_SECONDS);
   const content = () =>
     whenLoaded(unreachable, (servers) => [unreachableNotice(servers), list.render()]);
-  return {
-    refusals: () => refusalNotices(list.rows),
-    card: () => card({ title: "Recent messages" }, content()),
-  };
+  return { list, card: () => card({ title: "Recent messages" }, content()) };
 }
 
 /**
@@ -164,7 +161,7 @@ function showAddress(view, target) {
     ];
     return [
       header(info),
-      !isActive(lease) && messages.refusals(),
+      !isActive(lease) && refusalNotices(messages.list.rows, lease?.wait),
       columns(leaseCard(info), details),
       others.rows.length > 0 && card({ title: "Other leases of this client" }, others.render()),
       messages.card(),

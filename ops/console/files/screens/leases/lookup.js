@@ -42,7 +42,9 @@ export async function findSubnet(query, signal) {
  * @param {string} address
  */
 const reserves = (host, address) =>
-  addressesOf(host).some((own) => own.includes("/") ? contains(own, address.split("/")[0]) : own === address);
+  addressesOf(host).some((own) =>
+    own.includes("/") ? contains(own, address.split("/")[0]) : own === address,
+  );
 
 /**
  * @param {Api["HostEntry"][]} hosts
@@ -67,8 +69,10 @@ export async function loadAddress(target, signal) {
   ]);
   const address = lease?.address ?? target.address;
   const place = lease?.subnet ? { prefix: lease.subnet } : { contains: address.split("/")[0] };
+  // The subscriber of a free address is the owner of its reservation, not its last client.
+  const hasClient = lease && lease.state !== "free";
   /** @param {{address: string}} other */
-  const isOther = (other) => other.address !== address;
+  const isOther = (other) => hasClient && other.address !== address;
   return {
     address,
     vpn,

@@ -104,15 +104,16 @@ export const holdText = ({ until, scope, statement, command }) =>
 /**
  * One notice for each reason why a client's last message was refused.
  * @param {Message[]} messages
+ * @param {Api["Wait"] | null} [shownHold] a hold that the page already shows
  */
-export function refusalNotices(messages) {
+export function refusalNotices(messages, shownHold) {
   const refusals = lastMessages(messages).filter(({ reason }) => reason);
   return uniqueBy(refusals, ({ isIpv6, reason }) => `${isIpv6} ${reason}`).map((message) =>
     notice(
       "warning",
       h("strong", {}, `The last ${protocolOf(message)} request was not served`),
       h("p", {}, rich(message.advice ?? "")),
-      message.wait && holdText(message.wait),
+      message.wait && message.wait.command !== shownHold?.command && holdText(message.wait),
     ),
   );
 }

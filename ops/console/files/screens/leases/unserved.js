@@ -6,7 +6,7 @@ import { emptyState, whenLoaded } from "../../components/states.js";
 import { lines, mono, rich } from "../../components/text.js";
 import { count } from "../../lib/format.js";
 import { HOUR } from "../../lib/time.js";
-import { clipped, searchLink, subnetLink, vpnTag } from "./columns.js";
+import { searchLink, subnetLink, vpnTag } from "./columns.js";
 import { leasesHeader } from "./header.js";
 import { TIME, protocolOf, unreachableNotice } from "./message-list.js";
 import { POLL_SECONDS, lastMessages, loadMessages, senderKey, senderOf } from "./messages.js";
@@ -28,7 +28,7 @@ const COLUMNS = [
     title: "Client",
     sort: "client",
     value: senderOf,
-    cell: (item) => lines([clipped(senderOf(item), searchLink(senderOf(item))), vpnTag(item.vpn)]),
+    cell: (item) => lines([searchLink(senderOf(item)), vpnTag(item.vpn)]),
   },
   { title: "Protocol", sort: "protocol", optional: true, value: protocolOf },
   { title: "Reason", sort: "reason", value: causeOf, cell: (item) => rich(causeOf(item)) },
