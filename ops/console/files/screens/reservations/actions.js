@@ -52,7 +52,7 @@ function confirmAndSave(host, { content, success, ...options }) {
     content: [content, target],
     run: async (data) => {
       const named = { ...host, name: textOf(data, "host-name") || host.name };
-      reportChange(success, [named], [await saveHost(named)]);
+      reportChange(success, [named], await saveHost(named));
     },
   });
 }

@@ -56,7 +56,7 @@ function reportWithUndo(verb, hosts, version) {
   async function undo() {
     const json = hosts.map((host) => ({ ...host, version }));
     const outcome = await api.post("/v1/hosts", { json, query: { replace: Boolean(version) } });
-    reportChange(`Restored ${amount}.`, hosts, [outcome]);
+    reportChange(`Restored ${amount}.`, hosts, outcome);
   }
   toast([`${verb} ${amount}. `, button("Undo", undo, { kind: "link" })], "info");
 }

@@ -62,7 +62,7 @@ export class HostForm {
     // A blocked device is usually still connected, so its address must remain held.
     const isBlocked = host.blocked || this.#base.blocked;
     const freed = host.version && !isBlocked ? await offerToFree(this.#base) : [];
-    reportChange(`Saved ${host.name}.`, [host], [outcome], freed);
+    reportChange(`Saved ${host.name}.`, [host], outcome, freed);
     if (!this.#view.signal.aborted) navigate(href("reservations"));
   }
 

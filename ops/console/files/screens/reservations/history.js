@@ -70,7 +70,7 @@ async function rollBack(revision, host) {
         path: { name },
         json: { revision },
       });
-      reportChange(`Rolled back ${name} to revision ${revision}.`, [host], [outcome]);
+      reportChange(`Rolled back ${name} to revision ${revision}.`, [host], outcome);
       navigate(hostHref(host));
     },
   });

@@ -18,7 +18,8 @@ import { DETAILS, EXPORT_COLUMNS, NAME } from "./table.js";
 const COLUMNS = [{ ...NAME, cell: nameOf }, ...DETAILS];
 
 const FORMAT_HINT =
-  "CSV with a header row such as `name,mac,address,address6,prefix`, or the output of `leasehold host export`.";
+  "CSV with a header row such as `name,mac,address,address6,prefix`, or the output of `leasehold host export`. " +
+  `For more than ${number(BATCH_SIZE)} rows, use \`leasehold host import\`.`;
 
 class Importer {
   /** @type {Api["HostFile"] | null} */
@@ -64,27 +65,16 @@ class Importer {
   async #import(replace) {
     const hosts = this.#parsed?.items ?? [];
     if (hosts.length === 0) return;
-    const outcomes = [];
-    for (let done = 0; done < hosts.length; done += BATCH_SIZE) {
-      const json = hosts.slice(done, done + BATCH_SIZE);
-      try {
-        outcomes.push(await api.post("/v1/hosts", { json, query: { replace } }));
-      } catch (error) {
-        if (this.#view.signal.aborted) throw error;
-        const title = done
-          ? `The first ${number(done)} reservations were imported, but the next batch failed.`
-          : "The import failed.";
-        this.#failure = { title, error };
-        return this.#view.redraw();
-      }
+    try {
+      const outcome = await api.post("/v1/hosts", { json: hosts, query: { replace } });
+      const message = `Imported ${count(hosts.length, "reservation")}: ${number(outcome.changed)} new or changed.`;
+      reportChange(message, hosts, outcome);
+      if (!this.#view.signal.aborted) navigate(href("reservations"));
+    } catch (error) {
+      if (this.#view.signal.aborted) throw error;
+      this.#failure = { title: "The import failed.", error };
+      this.#view.redraw();
     }
-    const changed = outcomes.reduce((sum, outcome) => sum + outcome.changed, 0);
-    reportChange(
-      `Imported ${count(hosts.length, "reservation")}: ${number(changed)} new or changed.`,
-      hosts,
-      outcomes,
-    );
-    if (!this.#view.signal.aborted) navigate(href("reservations"));
   }
 
   render() {
@@ -96,10 +86,6 @@ class Importer {
       hint: rich(FORMAT_HINT),
       onchange: (event) => this.#parse(/** @type {HTMLInputElement} */ (event.currentTarget)),
     });
-    const guarantee =
-      items.length > BATCH_SIZE
-        ? `The file is imported in batches of ${number(BATCH_SIZE)}, up to the first batch with an invalid row.`
-        : "Nothing is imported if a row is invalid.";
     const fields = form(
       { submit: (data) => this.#import(data.has("replace")) },
       file,
@@ -107,7 +93,10 @@ class Importer {
       warnings.length > 0 && notice("warning", lines(warnings.map(rich))),
       this.#failure && errorNotice(this.#failure.title, this.#failure.error),
       items.length > 0 &&
-        row(submitButton(`Import ${count(items.length, "reservation")}`), muted(guarantee)),
+        row(
+          submitButton(`Import ${count(items.length, "reservation")}`),
+          muted("Nothing is imported if a row is invalid."),
+        ),
     );
     return [card({}, fields), card({ title: "Preview" }, this.#preview.render())];
   }

@@ -25,13 +25,11 @@ const occupiedAddresses = ({ occupied = [], occupied6 = [] }) => [
 /**
  * @param {string} message
  * @param {Host[]} hosts the reservations that were changed
- * @param {Api["HostOutcome"][]} outcomes
+ * @param {Api["HostOutcome"]} outcome
  * @param {string[]} [freed] the addresses that were freed after the change
  */
-export function reportChange(message, hosts, outcomes, freed = []) {
-  const occupied = outcomes
-    .flatMap(occupiedAddresses)
-    .filter(({ address }) => !freed.includes(address));
+export function reportChange(message, hosts, outcome, freed = []) {
+  const occupied = occupiedAddresses(outcome).filter(({ address }) => !freed.includes(address));
   const warnings = occupied
     .slice(0, ADDRESSES_SHOWN)
     .map(({ host, address, client, until }) => [

@@ -48,7 +48,19 @@ async function replace(host, data) {
   const freed = await freeLeases(
     held.filter(({ mac, duid }) => old.has(digitsOf(mac)) || old.has(digitsOf(duid))),
   );
-  reportChange(`Replaced the device of ${host.name}.`, [host], [outcome], freed);
+  reportChange(`Replaced the device of ${host.name}.`, [host], outcome, freed);
+}
+
+/** @param {Host} host */
+function oldDeviceField(host) {
+  const devices = devicesOf(host);
+  // With several devices there is no safe default.
+  const values = devices.length > 1 ? ["", ...devices] : devices;
+  return selectField(
+    `Old ${identifierOf(host).label}`,
+    values.map((value) => [value, value || "Select a device"]),
+    { name: "old", required: true },
+  );
 }
 
 /** @param {Host} host */
@@ -65,11 +77,7 @@ export function replaceDevice(host) {
         {},
         `The new device gets ${joinNames([...addresses, "all settings"])} of ${host.name}.`,
       ),
-      selectField(
-        `Old ${label}`,
-        devicesOf(host).map((device) => [device, device]),
-        { name: "old" },
-      ),
+      oldDeviceField(host),
       inputField(`New ${label}`, { name: "new", required: true, autofocus: true }),
       addresses.length > 0 && [
         checkbox("The old device is disconnected", { name: "disconnected" }),
