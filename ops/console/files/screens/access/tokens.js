@@ -77,10 +77,7 @@ const COLUMNS = [
     value: ({ state }) => state,
     cell: ({ state = "valid" }) => badge(...(STATES[state] ?? ["neutral", state])),
   },
-  {
-    title: "Scope",
-    value: ({ scope }) => (scope === "cluster" ? "Cluster" : `${session.member} only`),
-  },
+  { title: "Scope", value: ({ scope }) => (scope === "cluster" ? "Cluster" : "This member") },
   {
     title: "Expires",
     sort: "expires",
