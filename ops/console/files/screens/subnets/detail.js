@@ -54,7 +54,8 @@ function forecast({ free, full_at }) {
 function keyFigures(subnet) {
   const { kind, size, used, free, active_leases } = subnet;
   const { units } = KINDS[kind];
-  const leases = { label: "Active leases", value: number(active_leases) };
+  const note = kind === "subnet6" ? "Excluding delegated prefixes" : "Dynamic and reserved";
+  const leases = { label: "Active leases", value: number(active_leases), note };
   if (size == null || free == null)
     return [leases, { label: "Free", value: "Unlimited", note: `More than 4 billion ${units}` }];
   if (size === 0)

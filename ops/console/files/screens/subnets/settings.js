@@ -25,8 +25,8 @@ const SUBNETS_SHOWN = 10;
 async function loadContext({ kind, name, prefix, vpn }, signal) {
   if (kind === "subnet6") return {};
   if (kind === "prefix_pool") {
-    const { items } = await api.get("/v1/pools6", { signal });
-    return { pool: items.find(({ settings }) => settings.name === name) };
+    const { items } = await api.get("/v1/pools6", { query: { name }, signal });
+    return { pool: items[0] };
   }
   const { items } = await api.get("/v1/search/subnets", {
     query: { prefix, vpn: vpn ?? "" },
