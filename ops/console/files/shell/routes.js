@@ -44,8 +44,16 @@ const REDIRECTS = {
   now: () => href("dashboard"),
   first: () => href("edit-subnet"),
   find: (params) => href(params.at ? "lease-history" : "search", params),
-  lease6: (params) => href("lease", params),
-  leases6: (params) => href("leases", { ...params, kind: "ipv6" }),
+  lease: ({ ip, vpn, at }) => at && href("lease-history", { q: ip, vpn, at }),
+  lease6: (params) => REDIRECTS.lease(params) || href("lease", params),
+  leases: ({ kind, ...params }) =>
+    kind === "all" ? href("leases", { ...params, state: kind }) : "",
+  leases6: (params) =>
+    href("leases", {
+      kind: "ipv6",
+      search: params["leases6.search"],
+      state: params["leases6.kind"],
+    }),
   pools: (params) => href("subnets", params),
   subnets6: (params) => href("subnets", { ...params, kind: "subnet6" }),
   subnet6: (params) => href(params.prefix ? "subnet" : "edit-subnet", params),
@@ -53,8 +61,9 @@ const REDIRECTS = {
     name ? href("subnet", { pool: name }) : href("edit-subnet", { kind: "prefix_pool" }),
   "add-subnet": (params) => href("edit-subnet", params),
   hosts: (params) => href("reservations", params),
-  host: (params) => href("reservation", params),
-  device: (params) => href("reservation", params),
+  host: ({ address, address6, prefix, ...params }) =>
+    href("reservation", { ...params, ip: address ?? address6 ?? prefix }),
+  device: ({ host }) => href("reservation", { name: host }),
   network: (params) => href("configuration", { ...params, tab: "editor" }),
   history: (params) => href("configuration", { ...params, tab: "revisions" }),
 };

@@ -126,6 +126,8 @@ export const EXPORT_COLUMNS = [
   SUBNET,
   { title: "Prefix pool", value: (lease) => lease.prefix_pool },
   { title: "Reservation", value: (lease) => lease.host },
+  { title: "IAID", value: (lease) => lease.iaid },
+  { title: "Relay agent", value: (lease) => lease.relay },
   { title: "Circuit ID", value: (lease) => lease.circuit_id },
   { title: "Remote ID", value: (lease) => lease.remote_id },
   STATE,
