@@ -27,7 +27,9 @@ const RESULTS = [
 
 /** @param {[string, string]} detail */
 const detailText = ([name, value]) =>
-  name === "member" && Number(value) ? memberName(Number(value)) : `${name}: ${value}`;
+  ["member", "leader"].includes(name) && Number(value)
+    ? memberName(Number(value))
+    : `${name}: ${value}`;
 
 /** @type {import("../../components/table.js").Column<Api["AuditEntry"]>[]} */
 const COLUMNS = [

@@ -21,15 +21,20 @@ const BEGINNINGS = {
   member_lost: { state: "unreachable", endedBy: ["member_back", "member_started"] },
   drain_started: { state: "drained", endedBy: ["drain_ended", "drain_suspended"] },
 };
-const LIFECYCLE = [
-  "member_joined",
-  "member_started",
-  "member_stopped",
-  "member_lost",
-  "partner_down",
-];
+const LIFECYCLE = ["member_joined", "member_started", "member_stopped", "member_lost"];
 /** Events that are this close together belong to the same recovery. */
 const RECOVERY_SECONDS = 5;
+
+/**
+ * If the others recorded the member's loss, they kept their quorum, and only it was cut off.
+ * @param {TimedEvent[]} own
+ * @param {Period} period
+ * @returns {Span}
+ */
+function quorumGap(own, { from, to }) {
+  const wasLost = own.some(({ kind, at }) => kind === "member_lost" && from <= at && at <= to);
+  return { state: wasLost ? "unreachable" : "no_quorum", from, to };
+}
 
 /**
  * @param {TimedEvent[]} own the events of one member
@@ -37,8 +42,7 @@ const RECOVERY_SECONDS = 5;
  */
 const recordedSpans = (own) =>
   own.flatMap(({ kind, at, until, seconds }, index) => {
-    if (kind === "quorum_restored")
-      return { state: "no_quorum", from: at - (seconds ?? 0), to: at };
+    if (kind === "quorum_restored") return quorumGap(own, { from: at - (seconds ?? 0), to: at });
     const beginning = BEGINNINGS[kind];
     if (!beginning) return [];
     const end = own.slice(index).find((later) => beginning.endedBy.includes(later.kind));
@@ -46,13 +50,14 @@ const recordedSpans = (own) =>
   });
 
 /**
- * A crash that ends the quorum cannot be recorded, and shows only as a start without a stop. It
- * happened when a survivor lost its quorum or, if none survived, at some time after the last event.
+ * A crash that ends the quorum or affects a witness shows only as a start without a stop. It
+ * happened when a survivor lost its quorum, or else at an unknown time.
  * @param {TimedEvent[]} own
  * @param {TimedEvent[]} all
+ * @param {boolean} isWitness
  * @returns {Span[]}
  */
-function unrecordedCrashes(own, all) {
+function unrecordedCrashes(own, all, isWitness) {
   const lifecycle = own.filter(({ kind }) => LIFECYCLE.includes(kind));
   return lifecycle.flatMap(({ kind, at }, index) => {
     const previous = lifecycle[index - 1];
@@ -64,7 +69,9 @@ function unrecordedCrashes(own, all) {
     const wasUp =
       previous.kind === "member_started" || (previous.until ?? at) < at - RECOVERY_SECONDS;
     if (!wasUp) return [];
-    const last = all.findLast((event) => event.at < at - RECOVERY_SECONDS) ?? previous;
+    // Later events prove that a server was still up, because its loss would have been recorded.
+    const evidence = isWitness ? own : all;
+    const last = evidence.findLast((event) => event.at < at - RECOVERY_SECONDS) ?? previous;
     return { state: "unknown", from: last.at, to: at };
   });
 }
@@ -82,6 +89,18 @@ function ongoingOutage(member, members, { from, to }) {
   const seconds = Math.min(...lost.map(({ heard_seconds_ago }) => heard_seconds_ago ?? Infinity));
   if (seconds === Infinity) return [{ state: "unknown", from, to }];
   return [{ state: member.contact ? "no_quorum" : "unreachable", from: to - seconds, to }];
+}
+
+/**
+ * From a former member's last event to its removal, which partner-down does not record per member.
+ * @param {TimedEvent} last
+ * @param {TimedEvent[]} all
+ * @returns {Span}
+ */
+function departure(last, all) {
+  const declaration = all.find(({ kind, at }) => kind === "partner_down" && at > last.at);
+  const end = last.kind === "member_removed" ? last : (declaration ?? last);
+  return { state: "unknown", from: last.at, to: end.at };
 }
 
 /**
@@ -147,13 +166,16 @@ function laneOf(id, events, members, { from, to }) {
   const member = members.find((member) => member.id === id);
   const own = events.filter((event) => event.member === id);
   const joined = own.find(({ kind }) => kind === "member_joined")?.at ?? from;
-  const left = member ? to : own[own.length - 1].at;
   const quiet = { from: events.at(-1)?.at ?? from, to };
+  const ending = member
+    ? ongoingOutage(member, members, quiet)
+    : [departure(own[own.length - 1], events)];
+  const left = member ? to : ending[0].to;
   const conditions = [
     ...recordedSpans(own),
-    ...unrecordedCrashes(own, events),
+    ...unrecordedCrashes(own, events, member?.role === "witness"),
     ...earlierDrain(own, member),
-    ...(member ? ongoingOutage(member, members, quiet) : []),
+    ...ending,
   ];
   const spans = flatten(conditions, { from: Math.max(from, joined), to: left });
   const elections = events.filter(({ kind }) => kind === "leader_elected");
