@@ -124,7 +124,8 @@ function partnerDownEffects(outlook) {
     outlook.lossy
       ? notice(
           "warning",
-          `Leases may be missing. At last contact, this server was ${behind} behind.`,
+          "Leases may be missing. The other members may have granted some without this server.",
+          outlook.entries_behind > 0 && ` At last contact, it was ${behind} behind.`,
         )
       : paragraph("Never start the failed server where it can reach clients but not this server."),
     outlook.authority_over &&
@@ -162,7 +163,7 @@ export async function resumeService() {
       holds.map(({ scope, until }) =>
         paragraph(`Held${until ? ` until ${time(until)}` : ""}: ${scope}.`),
       ),
-      paragraph("These addresses become available to clients immediately."),
+      paragraph("This ends the hold early. Do so only if clients cannot get an address."),
       notice("critical", "If a client's lease is missing, its address can be assigned twice."),
     ],
     action: "Resume service",

@@ -104,9 +104,9 @@ export const stopCheckOf = (redundancy, id) =>
  */
 export const safeToStopColumn = (redundancy) => ({
   title: "Safe to stop",
-  cell: ({ id, contact }) => {
+  cell: ({ id }) => {
     const check = stopCheckOf(redundancy, id);
-    if (!check || !contact) return muted("Unknown");
+    if (!check) return muted("Unknown");
     return check.can_stop ? badge("good", "Yes") : badge("warning", "No");
   },
 });

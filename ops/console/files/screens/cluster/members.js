@@ -39,7 +39,7 @@ const nameCell = (member, cluster) => [
 function actionsCell(member, cluster) {
   const others = cluster.members.filter(({ id }) => id !== member.id);
   const canOperate = may("operate") && hasQuorum(cluster) && member.contact;
-  const canLead = member.voter && !member.leader && !member.drain;
+  const canLead = isServing(member) && member.voter && !member.leader;
   const canDrain = member.role === "server" && !member.drain && others.some(isServing);
   const isDrained = Boolean(member.drain) || member.drain_suspended_by != null;
   /** @type {typeof button} */

@@ -119,7 +119,10 @@ function removalStep({ cluster, outgoing }) {
 function procedure(progress) {
   if (!may("admin"))
     return card({}, emptyState("This page requires the admin role", { icon: "access" }));
-  const steps = [tokenStep, joinStep, relayStep, removalStep].map((draw) => draw(progress));
+  const joining = [tokenStep, joinStep, relayStep];
+  // A failed member goes first, so that its replacement can reuse its name and address.
+  const order = progress.outgoing?.contact ? [...joining, removalStep] : [removalStep, ...joining];
+  const steps = order.map((draw) => draw(progress));
   return [
     !hasQuorum(progress.cluster) && noQuorumNotice(progress.cluster),
     card({ key: "steps" }, h("ol", { class: "join-steps" }, steps)),

@@ -51,7 +51,7 @@ const serverColumn = (server) => ({
       { class: `relay-path ${tone}` },
       symbol && icon(symbol),
       text,
-      seen > 0 && timestamp(seen, relativeTime),
+      seen > 0 && timestamp(seen, (at) => `seen ${relativeTime(at)}`),
     );
   },
 });
