@@ -47,7 +47,9 @@ def test_healthy_cluster(browser, cluster):
     assert browser.fact("Free IPv6 addresses") == "Unlimited"
 
 
-@pytest.mark.parametrize(("role", "label", "can_drain"), [("read", None, False), ("operate", "north", False), ("operate", None, True)])
+@pytest.mark.parametrize(
+    ("role", "label", "can_drain"), [("read", None, False), ("operate", "north", False), ("operate", None, True)]
+)
 def test_actions_depend_on_the_role(browser, cluster, role, label, can_drain):
     open_cluster(browser, cluster.a, role=role, label=label)
     assert browser.has("Drain: dhcp-b") == can_drain

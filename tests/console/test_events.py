@@ -52,12 +52,19 @@ def test_crashed_witness_is_visible(browser, cluster):
 
 def test_lanes_reconstruct_outages(console):
     def spans(*events, first=UP, second=UP):
-        return console.script(SPANS, [event(0, "member_started"), *events], [{"id": 1, "name": "a", **first}, {"id": 2, "name": "b", **second}])
+        return console.script(
+            SPANS,
+            [event(0, "member_started"), *events],
+            [{"id": 1, "name": "a", **first}, {"id": 2, "name": "b", **second}],
+        )
 
     console.open("events")
     restart = event(300, "member_started")
     reboot = [event(200, "member_stopped"), event(203, "member_lost", until=300), restart]
-    assert spans(event(100, "drain_started"), *reboot, event(400, "drain_ended")) == "0 up, 100 drained, 200 stopped, 300 drained, 400 up"
+    assert (
+        spans(event(100, "drain_started"), *reboot, event(400, "drain_ended"))
+        == "0 up, 100 drained, 200 stopped, 300 drained, 400 up"
+    )
     assert spans(event(400, "drain_ended")) == "0 drained, 400 up"
     partition = [event(250, "member_lost", until=300), event(300, "quorum_restored", seconds=60)]
     assert spans(*partition) == "0 up, 240 unreachable, 300 up"
