@@ -53,6 +53,9 @@ export const badge = (tone, text) => h("span", { class: `badge ${tone}` }, text)
  */
 export const tag = (text) => h("span", { class: "tag" }, text);
 
+/** @param {string | null | undefined} vpn */
+export const vpnTag = (vpn) => vpn && tag(`VPN ${vpn}`);
+
 /**
  * @param {number} at
  * @param {(at: number) => string} [format]

@@ -1,6 +1,5 @@
-import { link, mono } from "../../components/text.js";
+import { link, mono, vpnTag } from "../../components/text.js";
 import { leaseHref } from "../../lib/location.js";
-import { vpnTag } from "../leases/columns.js";
 
 /**
  * @param {string} address an address or a delegated prefix

@@ -3,12 +3,12 @@
 import { card } from "../../components/layout.js";
 import { List } from "../../components/list.js";
 import { emptyState } from "../../components/states.js";
-import { link, mono, timestamp } from "../../components/text.js";
+import { timestamp } from "../../components/text.js";
 import { api } from "../../lib/api.js";
-import { href } from "../../lib/location.js";
 import { localPage } from "../../lib/paging.js";
 import { memberName } from "../../lib/status.js";
 import { dateTime, isoTime } from "../../lib/time.js";
+import { searchLink } from "../leases/columns.js";
 import { addressLink } from "./address-link.js";
 
 /** @typedef {Awaited<ReturnType<typeof loadConflicts>>[number]} Conflict */
@@ -24,9 +24,6 @@ async function loadConflicts(signal) {
     ...ipv6.items.map((item) => ({ ...item, address: item.prefix, client: item.duid })),
   ].sort((a, b) => b.found - a.found);
 }
-
-/** @param {string | null | undefined} client */
-const clientLink = (client) => client && link(href("search", { q: client }), mono(client));
 
 /** @type {import("../../components/table.js").Column<Conflict>[]} */
 const COLUMNS = [
@@ -45,12 +42,12 @@ const COLUMNS = [
   {
     title: "Existing client",
     value: ({ standing }) => standing?.mac,
-    cell: ({ standing }) => clientLink(standing?.mac),
+    cell: ({ standing }) => searchLink(standing?.mac),
   },
   {
     title: "Duplicate client",
     value: ({ client }) => client,
-    cell: ({ client }) => clientLink(client),
+    cell: ({ client }) => searchLink(client),
   },
   { title: "Granted by", sort: "member", value: ({ member }) => memberName(member) },
   {

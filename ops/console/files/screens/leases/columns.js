@@ -1,4 +1,4 @@
-import { badge, link, mono, tag, timestamp } from "../../components/text.js";
+import { badge, link, mono, tag, timestamp, vpnTag } from "../../components/text.js";
 import { h } from "../../lib/dom.js";
 import { href, leaseHref, subnetHref } from "../../lib/location.js";
 import { isoTime, shortTime } from "../../lib/time.js";
@@ -20,9 +20,6 @@ const STATES = {
 
 /** @param {Api["LeaseState"]} state */
 export const stateBadge = (state) => badge(...STATES[state]);
-
-/** @param {string | null | undefined} vpn */
-export const vpnTag = (vpn) => vpn && tag(`VPN ${vpn}`);
 
 /** @param {string | null | undefined} identifier */
 export const searchLink = (identifier) =>

@@ -2,7 +2,7 @@
 
 import { card, columns, notice, pageHeader } from "../../components/layout.js";
 import { emptyState, whenLoaded } from "../../components/states.js";
-import { badge, link, muted } from "../../components/text.js";
+import { badge, link, muted, vpnTag } from "../../components/text.js";
 import { href } from "../../lib/location.js";
 import { hasRole, session } from "../../lib/session.js";
 import { zonedTime } from "../../lib/time.js";
@@ -11,7 +11,7 @@ import { recordList } from "../history/table.js";
 import { addressOf } from "../search/keys.js";
 import { isOccupied, mayOperate, pageActions } from "./actions.js";
 import { clientCard, dnsFacts, leaseCard, relayCard } from "./cards.js";
-import { stateBadge, vpnTag } from "./columns.js";
+import { stateBadge } from "./columns.js";
 import {
   findLease,
   loadAddress,

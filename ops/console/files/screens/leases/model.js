@@ -77,7 +77,7 @@ export function uniqueBy(items, keyOf) {
 /**
  * Loads the leases that match any of the keys, with the active ones first.
  * @param {import("../search/keys.js").Key[]} keys
- * @param {AbortSignal} signal
+ * @param {AbortSignal} [signal]
  */
 export async function lookUpLeases(keys, signal, limit = LIMIT) {
   const pages = await inBothFamilies(

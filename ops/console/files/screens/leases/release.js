@@ -38,7 +38,7 @@ export async function releaseLease(lease) {
  * The member refuses this if the client has been seen since the lease was loaded.
  * @param {Lease} lease
  */
-function vacate(lease) {
+export function vacate(lease) {
   const { mac, client_id, duid, last_transaction: cltt } = lease;
   return lease.kind === "ipv4"
     ? api.post("/v1/leases/{ip}/vacate", {

@@ -3,10 +3,10 @@
 import { card, notice } from "../../components/layout.js";
 import { LocalList } from "../../components/local-list.js";
 import { emptyState, whenLoaded } from "../../components/states.js";
-import { lines, mono, rich } from "../../components/text.js";
+import { lines, mono, rich, vpnTag } from "../../components/text.js";
 import { count } from "../../lib/format.js";
 import { HOUR } from "../../lib/time.js";
-import { searchLink, subnetLink, vpnTag } from "./columns.js";
+import { searchLink, subnetLink } from "./columns.js";
 import { leasesHeader } from "./header.js";
 import { TIME, protocolOf, unreachableNotice } from "./message-list.js";
 import { POLL_SECONDS, lastMessages, loadMessages, senderKey, senderOf } from "./messages.js";

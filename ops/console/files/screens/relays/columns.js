@@ -1,12 +1,11 @@
 // The columns of the coverage matrix.
 
 import { icon } from "../../components/icon.js";
-import { badge, lines, link, mono, muted, tag, timestamp } from "../../components/text.js";
+import { badge, lines, link, mono, muted, tag, timestamp, vpnTag } from "../../components/text.js";
 import { h } from "../../lib/dom.js";
 import { number } from "../../lib/format.js";
 import { subnetHref } from "../../lib/location.js";
 import { isoTime, relativeTime } from "../../lib/time.js";
-import { vpnTag } from "../leases/columns.js";
 
 /** @typedef {"address" | "coverage" | "clients" | "last_client"} Sort */
 /** @typedef {import("../../components/table.js").Column<Api["RelayAgent"], Sort>} RelayColumn */

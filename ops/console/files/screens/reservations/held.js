@@ -2,10 +2,9 @@
 
 import { openDialog } from "../../components/dialog.js";
 import { mono } from "../../components/text.js";
-import { isIpv6 } from "../../lib/addresses.js";
-import { api } from "../../lib/api.js";
 import { h } from "../../lib/dom.js";
-import { clientId, toLease } from "../leases/model.js";
+import { clientId, lookUpLeases } from "../leases/model.js";
+import { vacate } from "../leases/release.js";
 import { addressesOf } from "./host.js";
 
 /** @import { Host } from "./host.js" */
@@ -13,20 +12,9 @@ import { addressesOf } from "./host.js";
 
 /** @param {Host} host */
 export async function heldLeases(host) {
-  const requests = addressesOf(host).map((ip) => {
-    const query = { ip, vpn: host.vpn ?? "" };
-    return isIpv6(ip) ? api.get("/v1/leases6", { query }) : api.get("/v1/leases", { query });
-  });
-  const leases = (await Promise.all(requests)).flatMap(({ items }) => items.map(toLease));
-  return leases.filter(({ wait }) => wait?.kind === "ended_lease");
-}
-
-/** @param {Lease} lease */
-function vacate({ address, vpn, mac, client_id, duid, last_transaction: cltt }) {
-  const target = { path: { ip: address }, query: { vpn } };
-  return duid
-    ? api.post("/v1/leases6/{ip}/vacate", { ...target, json: { duid, cltt } })
-    : api.post("/v1/leases/{ip}/vacate", { ...target, json: { mac: mac ?? "", client_id, cltt } });
+  const keys = addressesOf(host).map((ip) => ({ ip, vpn: host.vpn ?? "" }));
+  const { items } = await lookUpLeases(keys);
+  return items.filter(({ wait }) => wait?.kind === "ended_lease");
 }
 
 /**

@@ -2,7 +2,7 @@
 
 import { List } from "../../components/list.js";
 import { emptyState } from "../../components/states.js";
-import { badge, lines, link, mono, muted, tag } from "../../components/text.js";
+import { badge, lines, link, mono, muted, vpnTag } from "../../components/text.js";
 import { api } from "../../lib/api.js";
 import { leaseHref } from "../../lib/location.js";
 import { addressesOf, hostHref, nameOf, withIpv6 } from "./host.js";
@@ -44,7 +44,7 @@ function addressCell(host) {
   const { blocked, vpn } = host;
   const links = addressesOf(host).map((address) => link(leaseHref(address, vpn), mono(address)));
   const state = blocked ? badge("critical", "Blocked") : links.length === 0 && muted("Dynamic");
-  return lines([state, ...links, vpn && tag(`VPN ${vpn}`)]);
+  return lines([state, ...links, vpnTag(vpn)]);
 }
 
 /** @type {Column} */

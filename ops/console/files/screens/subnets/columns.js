@@ -1,6 +1,6 @@
 // The columns that all tables of subnets and prefix pools share.
 
-import { link, meter, mono, muted, tag } from "../../components/text.js";
+import { link, meter, mono, muted, vpnTag } from "../../components/text.js";
 import { count, number, percent } from "../../lib/format.js";
 import { subnetHref } from "../../lib/location.js";
 import { nameOf } from "./kinds.js";
@@ -13,11 +13,7 @@ export const NAME = {
   title: "Name",
   sort: "name",
   value: ({ name }) => name,
-  cell: (subnet) => [
-    link(subnetHref(subnet), nameOf(subnet)),
-    " ",
-    subnet.vpn && tag(`VPN ${subnet.vpn}`),
-  ],
+  cell: (subnet) => [link(subnetHref(subnet), nameOf(subnet)), " ", vpnTag(subnet.vpn)],
 };
 
 /** @type {Column} */

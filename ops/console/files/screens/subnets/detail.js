@@ -2,7 +2,7 @@
 
 import { button } from "../../components/button.js";
 import { columns, figures, pageHeader } from "../../components/layout.js";
-import { mono, tag, utilizationTone } from "../../components/text.js";
+import { mono, tag, utilizationTone, vpnTag } from "../../components/text.js";
 import { NONE, number, percent } from "../../lib/format.js";
 import { date } from "../../lib/time.js";
 import { clientCards } from "./clients.js";
@@ -24,11 +24,7 @@ function header(subnet) {
   const { kind, name, prefix, vpn, network } = subnet;
   return pageHeader(nameOf(subnet), {
     back: BACK_TO_LIST,
-    badges: [
-      tag(KINDS[kind].title),
-      vpn && tag(`VPN ${vpn}`),
-      network && tag(`Shared network ${network}`),
-    ],
+    badges: [tag(KINDS[kind].title), vpnTag(vpn), network && tag(`Shared network ${network}`)],
     subtitle: name && mono(prefix),
     actions: mayEdit(subnet) && [
       button("Remove", () => removeSubnet(subnet), { kind: "danger" }),

@@ -1,7 +1,7 @@
 // An unsaved subnet or prefix pool.
 
 import { isIpv6 } from "../../lib/addresses.js";
-import { changesOf, merge } from "./changes.js";
+import { changesOf, merge } from "../../lib/settings.js";
 import { loadEntry, saveEntry } from "./requests.js";
 import { suggestSettings } from "./suggestions.js";
 

@@ -5,7 +5,7 @@ import { ChangeCheck } from "../../components/change-check.js";
 import { fieldGrid, form, inputField, submitButton } from "../../components/form.js";
 import { card, pageHeader, row, stack } from "../../components/layout.js";
 import { OptionEditor } from "../../components/option-editor.js";
-import { lines, rich, tag } from "../../components/text.js";
+import { lines, rich, tag, vpnTag } from "../../components/text.js";
 import { toast } from "../../components/toast.js";
 import { byId, h } from "../../lib/dom.js";
 import { joinNames } from "../../lib/format.js";
@@ -126,10 +126,7 @@ export class SubnetForm {
     const { kind, base, target, isNew } = this.#draft;
     /** @type {[string, string]} */
     const back = isNew ? BACK_TO_LIST : [nameOf(base), subnetHref(target)];
-    const badges = [
-      target.prefix && tag(KINDS[kind].title),
-      target.vpn && tag(`VPN ${target.vpn}`),
-    ];
+    const badges = [target.prefix && tag(KINDS[kind].title), vpnTag(target.vpn)];
     return [
       pageHeader(`${isNew ? "Add" : "Edit"} ${KINDS[kind].noun}`, { back, badges }),
       form(
