@@ -4,6 +4,7 @@ import { button } from "../../components/button.js";
 import { href } from "../../lib/location.js";
 import { may } from "../../lib/session.js";
 import { blockClient, reserveLease } from "../reservations/actions.js";
+import { subnetsOf } from "../reservations/host.js";
 import { devicesOf, replaceDevice } from "../reservations/replace-device.js";
 import { identifies, isActive } from "./model.js";
 import { freeLease, releaseLease } from "./release.js";
@@ -14,13 +15,13 @@ import { freeLease, releaseLease } from "./release.js";
 export const mayOperate = ({ subnet }) => may("operate", subnet?.labels);
 
 /**
- * A token with a label can only change reservations that are restricted to its IPv4 subnets.
+ * A token with a label can only change reservations that are restricted to its subnets.
  * @param {AddressInfo} info
  * @param {Api["HostEntry"]} [host] omitted for a new reservation
  */
 function mayEdit({ subnet }, host) {
-  const isRestricted = subnet?.kind === "subnet4" && (!host || host.subnet === subnet.prefix);
-  return may("operate", isRestricted ? subnet.labels : null);
+  const isRestricted = !host || subnetsOf(host).some((prefix) => prefix === subnet?.prefix);
+  return may("operate", isRestricted ? subnet?.labels : null);
 }
 
 /**
@@ -32,8 +33,10 @@ export const isOccupied = ({ lease, owner }) =>
 
 /** @param {AddressInfo} info */
 function reserveButton(info) {
-  const { address, vpn, lease, subnet, owner, host } = info;
+  const { address, vpn, lease, subnet, enclosing, owner, host } = info;
   if (owner || lease?.reserved || !subnet) return null;
+  // Reserving a prefix also requires the label of its pool.
+  if (!may("operate", enclosing?.labels)) return null;
   if (lease && isActive(lease))
     return mayEdit(info, host) && button("Reserve", () => reserveLease(lease), { kind: "primary" });
   return (
@@ -83,10 +86,11 @@ export function customizeButton(info) {
   const { lease, host, owner, vpn } = info;
   if (!lease || host || !mayEdit(info)) return null;
   const { mac, duid, hostname } = lease;
+  const isReservable = !owner && !lease.reserved && may("operate", info.enclosing?.labels);
   const form = href("reservation", {
     mac,
     duid,
-    ip: isActive(lease) && !owner && !lease.reserved ? lease.address : null,
+    ip: isActive(lease) && isReservable ? lease.address : null,
     subnet: may("operate") ? null : lease.subnet,
     hostname,
     vpn,

@@ -26,7 +26,7 @@ export async function findLease({ address, vpn }, signal) {
 }
 
 /**
- * @param {{prefix?: string, contains?: string, vpn?: string | null}} query
+ * @param {{prefix?: string | null, contains?: string, vpn?: string | null}} query
  * @param {AbortSignal} signal
  */
 export async function findSubnet(query, signal) {
@@ -63,12 +63,14 @@ function reservationOfClient(hosts, lease) {
  */
 export async function loadAddress(target, signal) {
   const { vpn } = target;
-  const [lease, subscriber] = await Promise.all([
+  const [lease, subscriber, enclosing] = await Promise.all([
     findLease(target, signal),
     api.get("/v1/subscribers", { query: { ip: target.address, vpn }, signal }),
+    findSubnet({ contains: target.address.split("/")[0], vpn }, signal),
   ]);
   const address = lease?.address ?? target.address;
-  const place = lease?.subnet ? { prefix: lease.subnet } : { contains: address.split("/")[0] };
+  // A delegated prefix is outside the subnet of its client.
+  const isOutside = lease?.subnet && lease.subnet !== enclosing?.prefix;
   // The subscriber of a free address is the owner of its reservation, not its last client.
   const hasClient = lease && lease.state !== "free";
   /** @param {{address: string}} other */
@@ -77,7 +79,9 @@ export async function loadAddress(target, signal) {
     address,
     vpn,
     lease,
-    subnet: await findSubnet({ ...place, vpn }, signal),
+    subnet: isOutside ? await findSubnet({ prefix: lease.subnet, vpn }, signal) : enclosing,
+    /** The subnet or prefix pool that contains the address. */
+    enclosing,
     /** The reservation of the address, which may be for another client. */
     owner: subscriber.hosts.find((host) => reserves(host, address)),
     /** The reservation of the client, which may be for another address. */

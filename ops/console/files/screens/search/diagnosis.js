@@ -5,7 +5,7 @@ import { card, columns, facts, notice } from "../../components/layout.js";
 import { emptyState, whenLoaded } from "../../components/states.js";
 import { mono } from "../../components/text.js";
 import { href } from "../../lib/location.js";
-import { may } from "../../lib/session.js";
+import { may, session } from "../../lib/session.js";
 import { historyKeys, loadRecords } from "../history/records.js";
 import { recordList } from "../history/table.js";
 import { subnetLink } from "../leases/columns.js";
@@ -80,15 +80,12 @@ export function diagnosis(view, text, hasMatches) {
   const recent = view.load(async (signal) => {
     const { items, unreachable } = await loadMessages(identifierKeys(text), signal);
     const last = lastMessages(items).at(0) ?? items.at(0);
-    const subnet = last?.subnet
-      ? await findSubnet({ prefix: last.subnet, vpn: last.vpn }, signal)
-      : null;
+    const subnet =
+      session.label && last?.subnet
+        ? await findSubnet({ prefix: last.subnet, vpn: last.vpn }, signal)
+        : null;
     await messages.setRows(items);
-    return {
-      last,
-      unreachable,
-      mayReserve: !hasMatches && may("operate", last?.isIpv6 ? null : subnet?.labels),
-    };
+    return { last, unreachable, mayReserve: !hasMatches && may("operate", subnet?.labels) };
   }, POLL_SECONDS);
   const past = view.load(async (signal) => {
     const { items } = await loadRecords(historyKeys(text), null, signal);

@@ -54,8 +54,7 @@ const fileReservationList = (view, reservations) =>
 
 /** @param {Api["Utilization"]} subnet */
 function addReservationButton({ kind, prefix, vpn, labels }) {
-  // Tokens with a label cannot manage IPv6 reservations.
-  if (!may("operate", kind === "subnet4" ? labels : [])) return null;
+  if (!may("operate", labels)) return null;
   const subnet = kind === "prefix_pool" ? null : prefix;
   return button("Add reservation", href("reservation", { subnet, vpn }), { small: true });
 }
