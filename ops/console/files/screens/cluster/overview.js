@@ -1,11 +1,12 @@
 // The first tab of the Cluster screen.
 
 import { figures } from "../../components/layout.js";
+import { liveFigure } from "../../components/live-figure.js";
 import { whenLoaded } from "../../components/states.js";
 import { rich } from "../../components/text.js";
 import { api } from "../../lib/api.js";
-import { NONE, count } from "../../lib/format.js";
-import { CACHED, POLL_SECONDS, memberName } from "../../lib/status.js";
+import { count } from "../../lib/format.js";
+import { CACHED, POLL_SECONDS, memberName, staleSince } from "../../lib/status.js";
 import { duration, now, zonedTime } from "../../lib/time.js";
 import { certificatesCard } from "./certificates.js";
 import { hasQuorum, isServing } from "./columns.js";
@@ -23,7 +24,7 @@ function redundancyFigure(cluster, redundancy) {
   const label = "Redundancy";
   if (cluster.members.filter(({ role }) => role === "server").length < 2)
     return { label, value: "Unavailable", tone: "neutral", note: "Failover needs two servers" };
-  if (!redundancy) return { label, value: NONE };
+  if (!redundancy) return { label, value: "Unknown", tone: "neutral" };
   const { redundant, members } = redundancy;
   if (redundant)
     return { label, value: "Healthy", tone: "good", note: "Any one member can be stopped" };
@@ -82,16 +83,16 @@ export function overviewTab(view) {
   );
   return (cluster) => {
     // An outdated "safe to stop" could cause an outage.
-    const current = redundancy.error ? undefined : redundancy.data;
+    const current = redundancy.error || staleSince ? undefined : redundancy.data;
     return [
       figures([
         redundancyFigure(cluster, current),
-        quorumFigure(cluster),
-        serversFigure(cluster),
+        liveFigure(quorumFigure(cluster)),
+        liveFigure(serversFigure(cluster)),
         backupFigure(cluster),
       ]),
       membersCard(cluster, current),
-      whenLoaded(redundancy, stopChecksCard),
+      whenLoaded(redundancy, () => current && stopChecksCard(current)),
       poolHoldsCard(cluster),
       certificatesCard(cluster),
     ];

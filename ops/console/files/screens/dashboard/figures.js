@@ -1,10 +1,10 @@
 // The key figures at the top of the dashboard.
 
 import { figures } from "../../components/layout.js";
+import { liveFigure } from "../../components/live-figure.js";
 import { link } from "../../components/text.js";
 import { NONE, count, decimal, number } from "../../lib/format.js";
 import { href } from "../../lib/location.js";
-import { staleSince } from "../../lib/status.js";
 import { MINUTE, shortTime } from "../../lib/time.js";
 import { isServing } from "../cluster/columns.js";
 
@@ -17,15 +17,7 @@ import { isServing } from "../cluster/columns.js";
  * @param {string | null} [note]
  * @returns {Figure}
  */
-function stateFigure(label, tone, state, note) {
-  if (staleSince === null) return { label, tone, value: state, note };
-  return {
-    label,
-    tone: "neutral",
-    value: "Unknown",
-    note: `Was ${state.toLowerCase()} at ${shortTime(staleSince)}`,
-  };
-}
+const stateFigure = (label, tone, state, note) => liveFigure({ label, tone, value: state, note });
 
 /**
  * @param {Api["Cluster"]} cluster
