@@ -24,7 +24,7 @@ def global_options(member, path="/v1/options"):
     ],
 )
 def test_add_edit_and_remove_a_global_option(admin, own_site, protocol, path, name, servers):
-    admin.open("configuration")
+    admin.open("configuration?tab=options")
     admin.press(f"Add {protocol} option")
     admin.fill("Name", name)
     admin.fill("Value", "not-an-address", enter=True)
@@ -47,7 +47,7 @@ def test_add_edit_and_remove_a_global_option(admin, own_site, protocol, path, na
 
 def test_an_option_is_not_overwritten_unnoticed(admin, own_site):
     name = "domain-name-servers"
-    admin.open("configuration")
+    admin.open("configuration?tab=options")
     admin.check("configuration-options")
     admin.press("Add DHCPv4 option")
     admin.fill("Name", name)

@@ -87,11 +87,17 @@ def test_expired_token_is_explained(browser, site):
 
 def test_sign_out(dashboard):
     dashboard.allow(401)
+    dashboard.search("private-search")
+    dashboard.see("No results")
+    dashboard.press("Configuration")
+    dashboard.fill("network.toml", "# private draft")
+    dashboard.see("Draft")
     open_account_menu(dashboard)
     dashboard.press("Sign out")
     dashboard.heading("Sign in")
     assert dashboard.driver.get_cookies() == []
     assert "Library" not in dashboard.driver.page_source
+    assert "private" not in dashboard.script("return JSON.stringify([localStorage, sessionStorage])")
 
 
 def test_deleting_a_token_ends_its_session(browser, site):

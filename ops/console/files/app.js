@@ -2,7 +2,7 @@
 
 import { pageHeader } from "./components/layout.js";
 import { errorNotice } from "./components/states.js";
-import { clearToast } from "./components/toast.js";
+import { clearOutdatedToast, clearToast } from "./components/toast.js";
 import { api } from "./lib/api.js";
 import { byId, render } from "./lib/dom.js";
 import { currentLocation } from "./lib/location.js";
@@ -71,6 +71,7 @@ addEventListener("hashchange", () => {
   if (currentLocation().screen === "link") return start();
   if (!session.name) return;
   byId("main").focus({ preventScroll: true });
+  clearOutdatedToast();
   showLocation();
 });
 addEventListener("keydown", (event) => {

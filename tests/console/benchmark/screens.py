@@ -34,7 +34,7 @@ SCREENS = [
     ("Cluster", "cluster", "Leader"),
     ("Relay agents", "relays", "127.0.1.1"),
     ("Events", "events", "Joined"),
-    ("Configuration", "configuration", "10.16.0.53"),
+    ("Configuration", "configuration?tab=options", "10.16.0.53"),
     ("Configuration editor", "configuration?tab=editor", "Cable 0"),
     ("Access", "access", "admin"),
     ("Search by IP address", f"search?q={IP}", MAC),

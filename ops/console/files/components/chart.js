@@ -98,15 +98,22 @@ function axes({ times, timeLabel, values, x, y }) {
  */
 function lines({ series, points, gap = Infinity }, { x, y }) {
   const paths = series.map(({ color }, index) => {
-    const segments = points.map(({ at, values }, position) => {
+    /** @type {string[][]} */
+    const runs = [];
+    points.forEach(({ at, values }, position) => {
       const [value, previous] = [values[index], points[position - 1]];
-      if (value == null) return "";
-      const place = `${x(at).toFixed(2)} ${y(value).toFixed(2)}`;
+      if (value == null) return;
       const isConnected = previous?.values[index] != null && at - previous.at <= gap;
-      // "h0" makes an isolated point visible as a dot.
-      return isConnected ? `L${place}` : `M${place}h0`;
+      if (!isConnected) runs.push([]);
+      runs[runs.length - 1].push(`${x(at).toFixed(2)} ${y(value).toFixed(2)}`);
     });
-    return svg("path", { class: color, d: segments.join("") });
+    // "h0" draws an isolated point as a dot.
+    return runs.map((run) =>
+      svg("path", {
+        class: classes(color, run.length === 1 && "isolated"),
+        d: `M${run.join("L")}h0`,
+      }),
+    );
   });
   return svg("svg", { viewBox: "0 0 100 100", preserveAspectRatio: "none" }, paths.reverse());
 }

@@ -2,7 +2,7 @@
 
 import { api } from "../lib/api.js";
 import { byId, h } from "../lib/dom.js";
-import { optionText, parseOption } from "../lib/option-values.js";
+import { optionHint, optionText, parseOption } from "../lib/option-values.js";
 import { fieldGrid, inputField } from "./form.js";
 import { whenLoaded } from "./states.js";
 
@@ -83,12 +83,13 @@ export class OptionEditor {
    */
   #valueField(name, value, { definitions, globals }) {
     const definition = definitions.get(name);
-    const example = definition ? `Example: ${definition.example}` : "Text or JSON";
     return inputField(definition ? `${name} (${definition.code})` : name, {
       id: this.#fieldName(name),
       name: this.#fieldName(name),
       value: optionText(value),
-      placeholder: globals.has(name) ? `Global: ${optionText(globals.get(name))}` : example,
+      placeholder: globals.has(name)
+        ? `Global: ${optionText(globals.get(name))}`
+        : optionHint(definition),
     });
   }
 

@@ -3,11 +3,17 @@ import { icon } from "./icon.js";
 
 const SUCCESS_MS = 10_000;
 let timer = 0;
+let keptUntil = 0;
 
 export const clearToast = () => render(byId("toast"));
 
+/** Errors belong to the screen that the user left. A recent result is kept for the next screen. */
+export function clearOutdatedToast() {
+  if (Date.now() >= keptUntil) clearToast();
+}
+
 /**
- * Reports the result of an action. Warnings and errors stay until they are dismissed.
+ * Reports the result of an action. Only a success disappears on its own.
  * @param {Child} message
  * @param {Tone} [tone]
  */
@@ -19,5 +25,6 @@ export function toast(message, tone = "good") {
   );
   render(byId("toast"), h("div", { class: `notice ${tone}` }, h("div", {}, message), dismiss));
   clearTimeout(timer);
+  keptUntil = tone === "critical" ? 0 : Date.now() + SUCCESS_MS;
   if (tone === "good") timer = setTimeout(clearToast, SUCCESS_MS);
 }

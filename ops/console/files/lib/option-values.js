@@ -49,3 +49,12 @@ export function parseOption(text, definition, previous) {
     .filter(Boolean)
     .map(parseItem);
 }
+
+/**
+ * Describes the expected value. For free text, the API's example is only the name of the type.
+ * @param {Api["OptionName"]} [definition]
+ */
+export function optionHint(definition) {
+  if (!definition) return "Text or JSON";
+  return definition.example === "text" ? "Text" : `Example: ${definition.example}`;
+}

@@ -9,6 +9,7 @@ import { preference, setPreference } from "../lib/preferences.js";
 import { session } from "../lib/session.js";
 import { staleSince, status } from "../lib/status.js";
 import { shortTime, zoneName } from "../lib/time.js";
+import { clearUserData } from "../lib/user-data.js";
 
 function search() {
   const placeholder = "Search IP, prefix, MAC, DUID, hostname or circuit ID";
@@ -44,6 +45,7 @@ const preferenceField = (label, name, choices) =>
   });
 
 async function signOut() {
+  clearUserData();
   await api.delete("/sign-in");
   dispatchEvent(new Event("session-ended"));
 }

@@ -1,10 +1,8 @@
 // Unapplied text, which survives navigation, a reload and an expired session in this browser tab.
 
-import { session } from "../../lib/session.js";
+import { draftKey } from "../../lib/user-data.js";
 
 /** @typedef {{base: Api["Config"], text: string}} Draft */
-
-const storageKey = () => `draft:${session.name}`;
 
 /**
  * A text area converts CRLF to LF.
@@ -17,16 +15,16 @@ export const newDraft = (base) => ({ base, text: base.source.replaceAll("\r\n", 
 export const isEdited = ({ base, text }) => text !== newDraft(base).text;
 
 /** @returns {Draft | null} */
-export const storedDraft = () => JSON.parse(sessionStorage.getItem(storageKey()) ?? "null");
+export const storedDraft = () => JSON.parse(sessionStorage.getItem(draftKey()) ?? "null");
 
 /**
  * Returns false if the draft exceeds the browser's storage quota.
  * @param {Draft} draft
  */
 export function storeDraft(draft) {
-  sessionStorage.removeItem(storageKey());
+  sessionStorage.removeItem(draftKey());
   try {
-    if (isEdited(draft)) sessionStorage.setItem(storageKey(), JSON.stringify(draft));
+    if (isEdited(draft)) sessionStorage.setItem(draftKey(), JSON.stringify(draft));
     return true;
   } catch {
     return false;

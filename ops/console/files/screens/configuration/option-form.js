@@ -9,7 +9,7 @@ import {
 } from "../../components/option-editor.js";
 import { whenLoaded } from "../../components/states.js";
 import { ApiError, api } from "../../lib/api.js";
-import { optionText, parseOption } from "../../lib/option-values.js";
+import { optionHint, optionText, parseOption } from "../../lib/option-values.js";
 import { etagOf } from "./changes.js";
 import { EntryForm } from "./entry-form.js";
 import { tabHref } from "./links.js";
@@ -53,7 +53,7 @@ async function precondition(family, name, base, { dry_run }) {
 function fields(initial, mine, catalog) {
   const definition = catalog.definitions.get(mine.name);
   const hint = definition
-    ? `Option ${definition.code}. Example: ${definition.example}`
+    ? `Option ${definition.code}. ${optionHint(definition)}`
     : "Text, or JSON for a structured value.";
   return [
     inputField("Name", {

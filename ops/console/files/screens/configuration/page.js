@@ -3,6 +3,7 @@ import { card, pageHeader, tabs } from "../../components/layout.js";
 import { emptyState } from "../../components/states.js";
 import { tag } from "../../components/text.js";
 import { href } from "../../lib/location.js";
+import { may } from "../../lib/session.js";
 import { status } from "../../lib/status.js";
 import { classForm } from "./class-form.js";
 import { classesTab } from "./classes.js";
@@ -31,7 +32,8 @@ export default function (view) {
   if (params.has("option")) return optionForm(view);
   if (params.has("class")) return classForm(view);
 
-  const current = TABS.find(({ name }) => name === params.get("tab")) ?? TABS[0];
+  const wanted = params.get("tab") ?? (may("admin") ? "editor" : "options");
+  const current = TABS.find(({ name }) => name === wanted) ?? TABS[0];
   const links = TABS.map(({ name, text }) => ({
     text,
     href: tabHref(name),

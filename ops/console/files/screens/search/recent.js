@@ -3,9 +3,9 @@
 import { button } from "../../components/button.js";
 import { card } from "../../components/layout.js";
 import { table } from "../../components/table.js";
+import { SEARCHES_KEY } from "../../lib/user-data.js";
 import { clipped, searchLink } from "../leases/columns.js";
 
-const STORAGE_KEY = "searches";
 const LIMIT = 8;
 
 /** @typedef {[text: string, result: string]} Search */
@@ -17,7 +17,7 @@ const COLUMNS = [
 ];
 
 /** @returns {Search[]} */
-const stored = () => JSON.parse(localStorage.getItem(STORAGE_KEY) ?? "[]");
+const stored = () => JSON.parse(localStorage.getItem(SEARCHES_KEY) ?? "[]");
 
 /**
  * @param {string} text
@@ -25,14 +25,14 @@ const stored = () => JSON.parse(localStorage.getItem(STORAGE_KEY) ?? "[]");
  */
 export function rememberSearch(text, result) {
   const others = stored().filter(([other]) => other !== text);
-  localStorage.setItem(STORAGE_KEY, JSON.stringify([[text, result], ...others].slice(0, LIMIT)));
+  localStorage.setItem(SEARCHES_KEY, JSON.stringify([[text, result], ...others].slice(0, LIMIT)));
 }
 
 /** @param {View} view */
 export function recentSearches(view) {
   const title = "Recent searches";
   const clear = () => {
-    localStorage.removeItem(STORAGE_KEY);
+    localStorage.removeItem(SEARCHES_KEY);
     view.redraw();
   };
   const actions = button("Clear", clear, { kind: "link" });
