@@ -80,7 +80,7 @@ def test_add_and_remove_a_dual_stack_class(admin, own_site):
     admin.keys("2001:db8::53")
     admin.fill("Lease time", "2h")
     admin.fill("Total prefixes", "50")
-    admin.see("No client loses its address.")
+    admin.see("No pool or reservation change ends a lease.", "rules are not evaluated")
     admin.check("configuration-class")
     admin.press("Save")
     assert admin.column("Classes", "Name")[-2:] == ["phones", "blocked"]

@@ -61,7 +61,7 @@ def test_a_change_that_ends_leases_needs_confirmation(editor, own_site):
 def test_concurrent_changes_are_merged(editor, own_site):
     replace(editor, "vlan = 204", "vlan = 205")
     editor.fill("Change description", "New VLAN")
-    editor.see("No client loses its address.")
+    editor.see("No pool or reservation change ends a lease.", "rules are not evaluated")
     theirs = own_site.configuration().replace("10.24.0.53", "10.24.0.54")
     own_site.configure(theirs, message=HOSTILE)
     editor.press("Apply")
@@ -108,7 +108,7 @@ def test_roll_back(editor, own_site):
     editor.see("Later changes")
     editor.check("configuration-revisions")
     editor.press("Roll back")
-    editor.see("No client loses its address.")
+    editor.see("No pool or reservation change ends a lease.", "rules are not evaluated")
     editor.press("Roll back")
     editor.see(f"Revision {original['revision'] + 2} is active.")
     assert editor.steps == 3

@@ -7,9 +7,18 @@ import { checkbox } from "./form.js";
 import { notice, stack } from "./layout.js";
 import { mono, rich } from "./text.js";
 
-/** @typedef {Api["ConfigOutcome"] | Api["NetworkOutcome"]} Outcome */
+/** @typedef {(Api["ConfigOutcome"] | Api["NetworkOutcome"]) & {mayChangeRules?: boolean}} Outcome */
 
 const POOLS_SHOWN = 10;
+const RULES_CAVEAT =
+  "Class and access rules are not evaluated. Changing them can also deny clients an address.";
+
+/**
+ * Marks a change that can affect more than the pools and reservations that a dry run evaluates.
+ * @param {Outcome} outcome
+ * @returns {Outcome}
+ */
+export const withRulesCaveat = (outcome) => ({ ...outcome, mayChangeRules: true });
 
 /**
  * The number of leases that a change ends. Pass it as `max_leases_ended` when applying the change.
@@ -57,12 +66,20 @@ function affectedPools({ pools, pools6 = [] }) {
   return h("ul", {}, items, rest > 0 && h("li", {}, count(rest, "more pool")));
 }
 
-/** @param {Api["ConfigEffect"]} effect */
-function clientEffect(effect) {
+/** @param {Outcome} outcome */
+function clientEffect({ effect, mayChangeRules }) {
   const { leases_not_renewed: displaced, addresses_freed: freed } = effect;
   const lost = leasesLost(effect);
   const gain =
     freed > 0 && h("p", {}, `${count(freed, "more address", "more addresses")} will be available.`);
+  const caveat = mayChangeRules && h("p", {}, RULES_CAVEAT);
+  if (lost === 0 && caveat)
+    return notice(
+      "info",
+      h("strong", {}, "No pool or reservation change ends a lease."),
+      caveat,
+      gain,
+    );
   if (lost === 0) return notice("good", h("strong", {}, "No client loses its address."), gain);
   return notice(
     "critical",
@@ -71,6 +88,7 @@ function clientEffect(effect) {
     displaced > 0 &&
       h("p", {}, `${count(displaced, "address", "addresses")} will be reserved for other clients.`),
     affectedPools(effect),
+    caveat,
     gain,
   );
 }
@@ -84,5 +102,5 @@ export function changePreview(outcome) {
   const notices = warnings.map((text) =>
     notice("warning", h("strong", {}, "Warning: "), rich(text)),
   );
-  return stack(clientEffect(outcome.effect), notices);
+  return stack(clientEffect(outcome), notices);
 }

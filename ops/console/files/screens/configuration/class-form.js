@@ -1,5 +1,6 @@
 // The form for one client class.
 
+import { withRulesCaveat } from "../../components/change-preview.js";
 import {
   checkbox,
   fieldGrid,
@@ -135,7 +136,7 @@ function save({ before, ...json }) {
       outcome.warnings.push(
         "Ignored clients are not counted above. They lose their addresses when their leases expire.",
       );
-    return outcome;
+    return withRulesCaveat(outcome);
   };
 }
 
@@ -163,7 +164,9 @@ export function classForm(view) {
     }),
     save,
     remove: (base) => (query) =>
-      api.delete("/v1/classes/{name}", { path, query: { ...query, version: base.version } }),
+      api
+        .delete("/v1/classes/{name}", { path, query: { ...query, version: base.version } })
+        .then(withRulesCaveat),
     removalEffect: "From their next renewal, clients no longer get the settings of this class.",
   });
   view.show(() => page.render());

@@ -1,6 +1,7 @@
 // The state of the TOML editor.
 
 import { ChangeCheck } from "../../components/change-check.js";
+import { withRulesCaveat } from "../../components/change-preview.js";
 import { compare } from "../../components/diff.js";
 import { textOf } from "../../components/form.js";
 import { api } from "../../lib/api.js";
@@ -44,11 +45,13 @@ export class Editing {
   #change(message) {
     const { base, text } = this.draft;
     return (query) =>
-      api.put("/v1/config", {
-        query: { ...query, message },
-        json: { source: text },
-        ifMatch: etagOf(base),
-      });
+      api
+        .put("/v1/config", {
+          query: { ...query, message },
+          json: { source: text },
+          ifMatch: etagOf(base),
+        })
+        .then(withRulesCaveat);
   }
 
   /** @param {Draft} draft */

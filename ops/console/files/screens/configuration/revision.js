@@ -1,6 +1,7 @@
 // One revision: what it changed, and the rollback to it.
 
 import { button } from "../../components/button.js";
+import { withRulesCaveat } from "../../components/change-preview.js";
 import { compare, diffView } from "../../components/diff.js";
 import { card, facts } from "../../components/layout.js";
 import { whenLoaded } from "../../components/states.js";
@@ -37,7 +38,10 @@ async function load(wanted, signal) {
 async function rollBack({ revision, source }, signal) {
   const active = await api.get("/v1/config", { signal });
   const request = { json: { revision }, ifMatch: etagOf(active) };
-  await confirmChange((query) => api.post("/v1/config/rollback", { ...request, query }), {
+  /** @type {import("../../components/change-check.js").Change} */
+  const change = (query) =>
+    api.post("/v1/config/rollback", { ...request, query }).then(withRulesCaveat);
+  await confirmChange(change, {
     title: `Roll back to revision ${revision}?`,
     action: "Roll back",
     content: [

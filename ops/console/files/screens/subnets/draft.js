@@ -1,5 +1,6 @@
 // An unsaved subnet or prefix pool.
 
+import { withRulesCaveat } from "../../components/change-preview.js";
 import { isIpv6 } from "../../lib/addresses.js";
 import { changesOf, merge } from "../../lib/settings.js";
 import { loadEntry, saveEntry } from "./requests.js";
@@ -78,6 +79,9 @@ export class Draft {
     const keys = this.changes.map(({ key }) => key);
     const summary = keys.length > KEYS_IN_MESSAGE ? `${keys.length} settings` : keys.join(", ");
     const message = this.isNew ? `Add ${mine.prefix}` : `Change ${mine.prefix}: ${summary}`;
-    return (query) => saveEntry(target, mine, { ...query, message });
+    return async (query) => {
+      const outcome = await saveEntry(target, mine, { ...query, message });
+      return keys.includes("classes") ? withRulesCaveat(outcome) : outcome;
+    };
   }
 }
