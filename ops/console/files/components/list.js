@@ -14,7 +14,7 @@ import { toast } from "./toast.js";
 /** @import { Page, PageQuery } from "../lib/paging.js" */
 /** @import { Column } from "./table.js" */
 
-const PAGE_SIZE = 25;
+export const PAGE_SIZE = 25;
 const SHORT_LIST = 10;
 const EXPORT_PAGE_SIZE = 10_000;
 const TYPING_PAUSE_MS = 250;
@@ -33,6 +33,7 @@ const TYPING_PAUSE_MS = 250;
  * @property {boolean} [searchable] false if the API cannot filter by text
  * @property {Array<{name: string, label: string, choices: import("./form.js").Choices}>} [filters] the default choice has the value ""
  * @property {Column<Row>[]} [exportColumns]
+ * @property {Page<Row>} [firstPage] saves a request if the caller has loaded it, unfiltered and unsorted
  * @property {boolean} [stacked]
  * @property {number} [pageSize]
  * @property {number} [seconds] the polling interval
@@ -102,6 +103,10 @@ export class List {
   /** @param {AbortSignal} signal */
   async #load(signal) {
     const cursors = this.#cursors;
+    const { firstPage } = this.#options;
+    const { sort, descending, after } = this.#query;
+    if (firstPage && !(sort || descending || after || this.#isFiltered))
+      return { ...firstPage, cursors };
     return { ...(await this.#options.load(this.#query, this.#filters, signal)), cursors };
   }
 

@@ -12,6 +12,7 @@ export class View {
   #draw = () => null;
   /** @type {Array<{data: unknown, error: unknown}>} */
   #resources = [];
+  #frame = 0;
 
   /**
    * @param {HTMLElement} region
@@ -36,7 +37,14 @@ export class View {
     this.redraw();
   }
 
+  /** Responses tend to arrive together, so they share one redraw. */
+  #scheduleRedraw = () => {
+    this.#frame ||= requestAnimationFrame(this.redraw);
+  };
+
   redraw = () => {
+    cancelAnimationFrame(this.#frame);
+    this.#frame = 0;
     if (this.signal.aborted) return;
     render(this.region, this.#draw());
     const isBusy = this.#resources.some(({ data, error }) => data === undefined && !error);
@@ -53,7 +61,7 @@ export class View {
    */
   load(load, seconds) {
     const { signal } = this;
-    const resource = new Resource(load, { signal, seconds, onChange: this.redraw });
+    const resource = new Resource(load, { signal, seconds, onChange: this.#scheduleRedraw });
     addEventListener("data-changed", () => resource.reload(), { signal });
     this.#resources.push(resource);
     return resource;
@@ -61,6 +69,6 @@ export class View {
 
   /** Redraws the screen whenever the cluster status in status.js changes. */
   followStatus() {
-    addEventListener("status-changed", this.redraw, { signal: this.signal });
+    addEventListener("status-changed", this.#scheduleRedraw, { signal: this.signal });
   }
 }

@@ -17,12 +17,28 @@ const NEIGHBOUR_LIMIT = 100;
  * @param {Target} target
  * @param {AbortSignal} signal
  */
-export async function findLease({ address, vpn }, signal) {
+async function loadLease({ address, vpn }, signal) {
   const { items } = await lookUpLeases([{ ip: address, vpn: vpn ?? "" }], signal);
   // Free prefixes of an earlier delegated length can overlap the one that is in use.
   return (
     items.find(({ state }) => state !== "free") ?? items.sort((a, b) => b.starts - a.starts).at(0)
   );
+}
+
+/** @type {Map<Target, ReturnType<typeof loadLease>>} */
+const leaseRequests = new Map();
+
+/**
+ * The cards that start loading together share one request. A later call sends its own, because it
+ * may follow a change.
+ * @param {Target} target
+ * @param {AbortSignal} signal
+ */
+export function findLease(target, signal) {
+  const request = leaseRequests.get(target) ?? loadLease(target, signal);
+  leaseRequests.set(target, request);
+  queueMicrotask(() => leaseRequests.delete(target));
+  return request;
 }
 
 /**
@@ -96,14 +112,15 @@ export async function loadAddress(target, signal) {
 }
 
 /**
- * Only the search returns the vendor and reservations in network.toml. For IPv6, it scans a subnet.
+ * Only the search returns the vendor and reservations in network.toml. For IPv6, it scans a subnet
+ * or a prefix pool.
  * @param {Lease} lease
  * @param {AbortSignal} signal
  */
 export async function loadSummary(lease, signal) {
-  const { address, kind, vpn } = lease;
+  const { address, kind, prefix_pool, vpn } = lease;
   const subnet = kind === "ipv4" ? `${address}/32` : lease.subnet;
-  const query = { text: address, kind, subnet, vpn: vpn ?? "" };
+  const query = { text: address, kind, subnet, prefix_pool, vpn: vpn ?? "" };
   const { items } = await api.get("/v1/search/all-leases", { query, signal });
   return items.find((item) => leaseKey(item) === leaseKey(lease)) ?? null;
 }

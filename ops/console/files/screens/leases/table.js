@@ -7,8 +7,6 @@ import { api } from "../../lib/api.js";
 import { COLUMNS, EXPORT_COLUMNS, SUBNET, VENDOR } from "./columns.js";
 import { leaseKey } from "./model.js";
 
-export const PAGE_SIZE = 25;
-
 const KINDS = /** @type {const} */ ([
   ["ipv4", "IPv4"],
   ["ipv6", "IPv6"],
@@ -61,17 +59,13 @@ export function leaseList(view, { key, subnet, prefix_pool, vpn, text, firstPage
     ...SHARED,
     label: "Leases",
     key,
-    pageSize: PAGE_SIZE,
+    firstPage,
     columns: COLUMNS.filter((column) => !subnet || column !== SUBNET),
     filters: [...(hasOneKind ? [] : [KIND_FILTER]), ...(text ? [] : [STATE_FILTER])],
-    async load({ limit, ...page }, filters, signal) {
-      const isFirstPage =
-        limit === PAGE_SIZE && !Object.values({ ...page, ...filters }).some(Boolean);
-      if (firstPage && isFirstPage) return firstPage;
+    load(page, filters, signal) {
       const query = {
         ...page,
         ...scope,
-        limit,
         text: [text, page.text].filter(Boolean).join(" "),
         kind: KINDS.find(([kind]) => kind === filters.kind)?.[0],
         active: !text && !filters.state,

@@ -1,9 +1,9 @@
 // Finds the leases, subnets and reservations that match a search.
 
+import { PAGE_SIZE } from "../../components/list.js";
 import { api } from "../../lib/api.js";
 import { href, leaseHref, subnetHref } from "../../lib/location.js";
 import { identifies, isActive, isSameClient, lookUpLeases } from "../leases/model.js";
-import { PAGE_SIZE } from "../leases/table.js";
 import { addressOf, identifierKeys } from "./keys.js";
 
 /** @import { LeaseRow } from "../leases/model.js" */

@@ -14,6 +14,8 @@ import { reservationScope } from "./matches.js";
 
 /** @import { Matches } from "./matches.js" */
 
+const SUBNETS_PER_PAGE = 10;
+
 /**
  * Returns "1 subnet, 12 leases", or "" if nothing matches.
  * @param {Matches} matches
@@ -35,7 +37,7 @@ export function summaryOf({ subnets, leases, scan, hosts }) {
  * @param {string} text
  * @param {Matches} matches
  */
-function subnetList(view, text, { address, scan }) {
+function subnetList(view, text, { address, scan, subnets }) {
   const columns = [NAME, PREFIX, USED, FREE];
   // The same address can exist in several VPNs, with or without a lease.
   if (address && !scan)
@@ -44,7 +46,8 @@ function subnetList(view, text, { address, scan }) {
     label: "Subnets",
     key: "subnets",
     columns,
-    pageSize: 10,
+    pageSize: SUBNETS_PER_PAGE,
+    firstPage: subnets.total <= SUBNETS_PER_PAGE ? subnets : undefined,
     rowKey: subnetHref,
     load: (page, _, signal) =>
       api.get("/v1/utilization", {
@@ -80,7 +83,11 @@ export function resultCards(view, text, matches) {
     Leases: leases.length > 0 && matchingLeases(view, text, matches),
     Reservations:
       hosts.total > 0 &&
-      reservationList(view, { key: "reservations", ...reservationScope(text, address) }),
+      reservationList(view, {
+        key: "reservations",
+        firstPage: hosts,
+        ...reservationScope(text, address),
+      }),
   };
   return () => Object.entries(lists).map(([title, list]) => list && card({ title }, list.render()));
 }
