@@ -87,6 +87,27 @@ def test_a_draft_survives_a_reload_and_a_conflict(editor, own_site):
     assert editor.value(EDITOR) == theirs
 
 
+def test_a_long_file_is_edited_in_parts(editor, own_site):
+    padding = "".join(f"# {number}\n" for number in range(2500))
+    source = padding + own_site.configuration() + padding
+    own_site.configure(source)
+    editor.open("configuration?tab=editor&prefix=10.24.4.0/24")
+    assert cursor_line(editor) == 'prefix = "10.24.4.0/24"'
+    assert editor.value(EDITOR).startswith("# 2000\n")
+    editor.keys("oops\n")
+    line = source.splitlines().index('prefix = "10.24.4.0/24"') + 1
+    editor.choose("Lines shown", "Part 1 of 3, from line 1")
+    editor.press(f"Line {line}")
+    assert cursor_line(editor) == "oops"
+    assert editor.value("Lines shown") == "1"
+    editor.keys("# ")
+    apply(editor)
+    expected = source.replace('prefix = "10.24.4.0/24"', '# oops\nprefix = "10.24.4.0/24"')
+    assert own_site.configuration() == expected
+    editor.choose("Lines shown", "Whole file")
+    assert editor.value(EDITOR) == expected
+
+
 def test_hidden_secrets_are_kept(editor, own_site):
     secret = "whsec_c2VjcmV0LXNlY3JldC1zZWNyZXQtc2VjcmV0LXNlY3I="
     hook = f'[[hook]]\nurl = "{own_site.url}/livez"\nsecret = "{secret}"\n'

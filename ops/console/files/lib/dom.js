@@ -138,9 +138,15 @@ function patch(node, template) {
       node.nodeValue = template.nodeValue;
     return;
   }
-  // Once the user has clicked a checkbox, it no longer follows its attribute.
+  // Once the user has clicked a checkbox or an option, it no longer follows its attribute.
   if (node instanceof HTMLInputElement && node.defaultChecked !== template.hasAttribute("checked"))
     node.checked = !node.defaultChecked;
+  if (
+    node instanceof HTMLOptionElement &&
+    !node.defaultSelected &&
+    template.hasAttribute("selected")
+  )
+    node.selected = true;
   for (const { name, value } of template.attributes) {
     // The user opens and closes <details>.
     if (name !== "open" && node.getAttribute(name) !== value) node.setAttribute(name, value);

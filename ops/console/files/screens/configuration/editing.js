@@ -5,17 +5,15 @@ import { withRulesCaveat } from "../../components/change-preview.js";
 import { compare } from "../../components/diff.js";
 import { textOf } from "../../components/form.js";
 import { api } from "../../lib/api.js";
-import { merge, splitLines } from "../../lib/diff.js";
+import { merge } from "../../lib/diff.js";
 import { etagOf, reportApplied } from "./changes.js";
 import { isEdited, newDraft, storeDraft } from "./draft.js";
+import { TextEditor } from "./text-editor.js";
 
 /** @import { DiffRow } from "../../components/diff.js" */
 /** @import { Draft } from "./draft.js" */
 
 export class Editing {
-  /** Increases whenever the text is replaced instead of typed. */
-  version = 0;
-  lineCount = 0;
   isStored = true;
   /** @type {DiffRow[]} */
   changes = [];
@@ -35,6 +33,8 @@ export class Editing {
     this.#view = view;
     this.draft = draft;
     this.check = new ChangeCheck(view, refresh);
+    this.editor = new TextEditor(view, (text) => this.edit(text));
+    this.editor.setText(draft.text);
     this.edit(draft.text);
   }
 
@@ -58,7 +58,7 @@ export class Editing {
   #replace(draft) {
     this.draft = draft;
     this.conflict = null;
-    this.version++;
+    this.editor.setText(draft.text);
     this.check.clear();
     this.edit(draft.text);
   }
@@ -67,7 +67,6 @@ export class Editing {
   edit(text) {
     this.draft = { ...this.draft, text };
     this.isStored = storeDraft(this.draft);
-    this.lineCount = splitLines(text).length;
     this.changes = compare(this.draft.base.source, text);
     if (isEdited(this.draft) && !this.conflict) this.check.schedule(this.#change());
     else this.check.clear();

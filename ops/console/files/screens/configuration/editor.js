@@ -17,7 +17,6 @@ import { time } from "../../lib/time.js";
 import { authorOf } from "./changes.js";
 import { newDraft, storedDraft } from "./draft.js";
 import { Editing } from "./editing.js";
-import { goToLine, textEditor } from "./text-editor.js";
 
 const ERRORS_SHOWN = 20;
 
@@ -31,15 +30,18 @@ function errorsOf({ check }) {
  * @param {Editing} editing
  * @param {(line: string) => boolean} matches
  */
-function goToFirst({ draft }, matches) {
-  goToLine(Math.max(0, splitLines(draft.text).findIndex(matches)) + 1);
+function goToFirst({ draft, editor }, matches) {
+  editor.goToLine(Math.max(0, splitLines(draft.text).findIndex(matches)) + 1);
 }
 
-/** @param {Api["ProblemLine"][]} errors */
-function errorList(errors) {
+/**
+ * @param {Editing} editing
+ * @param {Api["ProblemLine"][]} errors
+ */
+function errorList({ editor }, errors) {
   const items = errors.slice(0, ERRORS_SHOWN).map(({ line, key, reason }) => {
     const place = line > 0 && [
-      button(`Line ${line}`, () => goToLine(line), { kind: "link" }),
+      button(`Line ${line}`, () => editor.goToLine(line), { kind: "link" }),
       ": ",
     ];
     return h("li", {}, place, key && [h("code", {}, key), " "], rich(reason));
@@ -113,7 +115,7 @@ function applyForm(editing) {
       "data-key": "apply",
       hidden: editing.conflict !== null,
     },
-    errors.length > 0 ? errorList(errors) : editing.check.render(),
+    errors.length > 0 ? errorList(editing, errors) : editing.check.render(),
     inputField("Change description", { name: "message", maxlength: 1000 }),
     h(
       "div",
@@ -141,27 +143,19 @@ function preview(editing) {
   ];
 }
 
-/**
- * @param {View} view
- * @param {Editing} editing
- */
-function layout(view, editing) {
+/** @param {Editing} editing */
+function layout(editing) {
   const readonly = !may("admin");
-  const editor = textEditor({
+  const editor = editing.editor.render({
     label: "network.toml",
-    text: editing.draft.text,
-    version: editing.version,
-    lineCount: editing.lineCount,
     errorLines: errorsOf(editing).map(({ line }) => line),
     readonly,
-    edit: (text) => editing.edit(text),
-    redraw: view.redraw,
   });
   const state = readonly ? tag("Read-only") : editing.changes.length > 0 && badge("info", "Draft");
   return h(
     "div",
     { class: "editor-layout" },
-    card({ title: "network.toml", actions: state }, editor),
+    card({ title: "network.toml", actions: [state, editing.editor.partPicker()] }, editor),
     !readonly && card({ title: "Preview" }, preview(editing)),
   );
 }
@@ -191,5 +185,5 @@ export function editorTab(view) {
     editing.observe(active);
     return editing;
   });
-  return () => whenLoaded(resource, (editing) => layout(view, editing));
+  return () => whenLoaded(resource, (editing) => layout(editing));
 }
