@@ -57,6 +57,17 @@ def test_actions_depend_on_the_role(browser, cluster, role, label, can_drain):
     assert not browser.has("Add member")
 
 
+def test_health_is_unknown_while_the_member_is_not_responding(browser, cluster):
+    browser.allow("net::")
+    browser.sign_in(cluster.a)
+    browser.open("cluster")
+    browser.see("Healthy")
+    cluster.a.pause()
+    browser.see("Not live since")
+    browser.gone("Healthy")
+    assert set(browser.column("Members", "Safe to stop")) == {"Unknown"}
+
+
 def test_drain_and_undrain(browser, cluster):
     open_cluster(browser, cluster.a)
     browser.press("Drain: dhcp-b")

@@ -132,7 +132,7 @@ def test_an_occupied_reservation_can_be_freed(console, site):
     [
         ("read", None, set(), set()),
         ("operate", "south", set(), set()),
-        ("operate", "north", {"Reserve", "Release", "Block", "Free now"}, {"Release", "Free now"}),
+        ("operate", "north", {"Reserve", "Release", "Block", "Free now"}, {"Release", "Block", "Free now"}),
     ],
 )
 def test_actions_follow_role_and_label(browser, site, role, label, ipv4, prefix):
