@@ -3,7 +3,6 @@
 from unittest.mock import ANY
 
 import pytest
-
 from harness import ACK, until
 
 HARMLESS = "No client loses its address."

@@ -3,7 +3,6 @@
 import csv
 
 import pytest
-
 from harness import HOSTILE, Keys, until
 
 
