@@ -72,11 +72,7 @@ export function sidebar(isOpen, toggle) {
     h("a", { class: "brand", href: href("dashboard") }, brand()),
     h(
       "button",
-      {
-        class: "icon-button menu-button",
-        "aria-expanded": String(isOpen),
-        onclick: toggle,
-      },
+      { class: "icon-button menu-button", "aria-expanded": String(isOpen), onclick: toggle },
       spoken("Menu"),
       alertCount(),
       icon(isOpen ? "close" : "menu"),
