@@ -12,6 +12,17 @@ use crate::{
     Role, Timestamp, Version, valid_seconds_max, waits_for_unseen_in,
 };
 
+/// The first version in which a member's drain ends when the member is declared down.
+const DRAINS_END_SINCE: Version = Version(8);
+
+/// Ends the drains of removed members, which no operator can undrain.
+fn end_drains_of_removed(globals: &mut Globals) {
+    let Globals { version, draining, members, .. } = globals;
+    if *version >= DRAINS_END_SINCE {
+        draining.retain(|id| members.get(id).is_some_and(|member| !member.removed));
+    }
+}
+
 /// Checks whether the client of this binding, or its last client, may still get the address.
 ///
 /// # Errors
@@ -31,6 +42,7 @@ impl<T: LedgerTable> Applying<'_, T> {
         let globals = self.table.globals_mut();
         let rises = globals.version < version;
         globals.version = globals.version.max(version);
+        end_drains_of_removed(globals);
         Outcome::Done { count: u64::from(rises) }
     }
 
@@ -57,6 +69,7 @@ impl<T: LedgerTable> Applying<'_, T> {
                 member.lost = Some(ContactLoss { at, index });
             }
         }
+        end_drains_of_removed(globals);
         globals.buckets = globals.buckets.shared_by(&[assertion.survivor]);
         let PartnerDown { survivor, known_index, set_aside, ended, lossy, .. } = assertion;
         self.begin_wait(survivor, known_index, lossy);

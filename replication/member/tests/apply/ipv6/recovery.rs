@@ -28,6 +28,19 @@ fn lose_others(cluster: &mut Cluster, lossy: Option<LossyRecovery>) {
     cluster.now += 1;
 }
 
+#[test]
+fn from_version_8_on_a_removed_member_does_not_stay_drained() {
+    for version in [7, 8] {
+        let mut cluster = Cluster::with_ipv6(settings6(56));
+        cluster.command(A, Command::RaiseVersion { version: Version(version) });
+        cluster.done(A, Command::Drain { member: B, draining: true });
+        lose_others(&mut cluster, None);
+        assert_eq!(cluster.table.globals().draining.contains(&B), version == 7);
+        cluster.command(A, Command::RaiseVersion { version: Version(8) });
+        assert!(cluster.table.globals().draining.is_empty());
+    }
+}
+
 /// B hands over this /60. Its space had the number that the survivor's /56s have.
 fn hand_over(survivor: &mut Cluster, lease: &str) -> Outcome {
     let mut lost = Cluster::with_ipv6(settings6(60));
