@@ -35,7 +35,7 @@ SCREENS = [
     ("Relay agents", "relays", "127.0.1.1"),
     ("Events", "events", "Joined"),
     ("Configuration", "configuration?tab=options", "10.16.0.53"),
-    ("Configuration editor", "configuration?tab=editor", "Cable 0"),
+    ("Configuration editor", "configuration?tab=editor", "Floor 0"),
     ("Access", "access", "admin"),
     ("Search by IP address", f"search?q={IP}", MAC),
     ("Search by MAC address", f"search?q={MAC}", HOSTNAME),
