@@ -67,7 +67,7 @@ pub(crate) trait Family: Copy + Debug + Default + Send + Sync + 'static {
     fn dispatch<'b, P: LeaseBackend>(
         dispatcher: &Dispatcher<P, Self>,
         socket_id: SocketId,
-        datagrams: impl ExactSizeIterator<Item = Datagram<'b, Self>>,
+        datagrams: impl ExactSizeIterator<Item = Datagram<'b, Self>> + Clone,
         output: &mut BatchOutput<Self>,
         counters: &mut ThreadCounters<Self>,
     );

@@ -8,6 +8,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 /// A received datagram.
+#[derive(Clone)]
 pub(crate) struct Datagram<'b, F: Family> {
     pub(crate) octets: &'b [u8],
     pub(crate) source: F::Address,

@@ -202,7 +202,7 @@ pub(crate) fn receive<P: LeaseBackend, F: Family>(
 pub(crate) fn serve_batch<'b, P: LeaseBackend, F: Family>(
     dispatcher: &Arc<Dispatcher<P, F>>,
     socket_id: SocketId,
-    datagrams: impl ExactSizeIterator<Item = Datagram<'b, F>>,
+    datagrams: impl ExactSizeIterator<Item = Datagram<'b, F>> + Clone,
     received_at: Instant,
     output: &mut BatchOutput<F>,
     counters: &mut ThreadCounters<F>,

@@ -17,6 +17,7 @@ use crate::targets;
 use crate::v4::Dhcp4;
 use crate::v4::dhcpd_line;
 use crate::v4::outcomes::PendingOutcome;
+use crate::v4::prefetch::prefetch_leases;
 use crate::v4::prober::ProbeResult;
 use crate::v4::reply_address::{answer_address, on_link, reply_address};
 use crate::v4::routes::ReceivedOn;
@@ -36,7 +37,7 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
     service: &Service<P>,
     sockets: &Sockets<Dhcp4>,
     received_on: &ReceivedOn,
-    datagrams: impl ExactSizeIterator<Item = Datagram<'b, Dhcp4>>,
+    datagrams: impl ExactSizeIterator<Item = Datagram<'b, Dhcp4>> + Clone,
     output: &mut BatchOutput<Dhcp4>,
     counters: &mut ThreadCounters<Dhcp4>,
 ) {
@@ -45,6 +46,7 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
         let settings = &context.view.globals().settings;
         let (network, revision) = ((settings, context.index), settings.revision);
         let mut last_relay = Ipv4Addr::UNSPECIFIED;
+        prefetch_leases(context.view, datagrams.clone().map(|datagram| datagram.octets));
         for datagram in datagrams {
             let source = *datagram.source.ip();
             // A message is large, so it stays where it was decoded.

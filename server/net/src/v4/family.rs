@@ -68,7 +68,7 @@ impl Family for Dhcp4 {
     fn dispatch<'b, P: LeaseBackend>(
         Dispatcher { service, sockets, .. }: &Dispatcher<P, Dhcp4>,
         socket_id: SocketId,
-        datagrams: impl ExactSizeIterator<Item = Datagram<'b, Dhcp4>>,
+        datagrams: impl ExactSizeIterator<Item = Datagram<'b, Dhcp4>> + Clone,
         output: &mut BatchOutput<Dhcp4>,
         counters: &mut ThreadCounters<Dhcp4>,
     ) {

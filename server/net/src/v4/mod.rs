@@ -5,6 +5,7 @@ mod dispatch;
 mod echo;
 mod family;
 mod outcomes;
+mod prefetch;
 pub(crate) mod prober;
 mod reply_address;
 mod routes;

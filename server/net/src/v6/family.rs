@@ -67,7 +67,7 @@ impl Family for Dhcp6 {
     fn dispatch<'b, P: LeaseBackend>(
         dispatcher: &Dispatcher<P, Dhcp6>,
         socket_id: SocketId,
-        datagrams: impl ExactSizeIterator<Item = Datagram<'b, Dhcp6>>,
+        datagrams: impl ExactSizeIterator<Item = Datagram<'b, Dhcp6>> + Clone,
         output: &mut BatchOutput<Dhcp6>,
         counters: &mut ThreadCounters<Dhcp6>,
     ) {
