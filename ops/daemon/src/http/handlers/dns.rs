@@ -43,6 +43,7 @@ struct SyncQuery {
 struct NameQuery {
     /// Return only this address. `total` and `waiting` still count all addresses.
     #[param(value_type = Option<String>)]
+    #[serde(alias = "address")]
     ip: Option<IpAddr>,
     /// The VPN that `ip` belongs to. The default is the global address space.
     vpn: Option<String>,
