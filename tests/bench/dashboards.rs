@@ -11,16 +11,18 @@ use anyhow::{Context, Result, ensure};
 use serde::Deserialize;
 use ureq::Agent;
 
-use crate::measure::cluster_seconds;
-use crate::report::{median, thousands};
+use crate::measure::{admin_seconds, cluster_seconds};
+use crate::report::thousands;
 
 const DASHBOARDS: u32 = 5;
 /// The same clients return in each turn, because new ones would multiply the size of the site.
 const CLIENTS: u32 = 200_000;
 const ROUNDS: u32 = 12;
+/// How often each dashboard replays the whole recording.
+const PASSES: u32 = 2;
 /// The lifetime of the member's caches. Each turn with dashboards pays for refreshing them.
 const TURN: Duration = Duration::from_secs(5);
-/// The console's longest polling interval. Each dashboard replays the whole recording once.
+/// The console's longest polling interval.
 pub(crate) const RECORDING: Duration = TURN.saturating_mul(ROUNDS);
 
 /// The requests of one dashboard.
@@ -63,16 +65,25 @@ impl Recording {
     }
 }
 
-/// Runs one turn of the load. Returns the microseconds of CPU time per client.
+/// The CPU time per client in one turn, in microseconds.
+#[derive(Clone, Copy, Default)]
+struct Cost {
+    total: f64,
+    /// The part of the threads that serve the admin API. It varies much less than the total, which
+    /// includes occasional storage work.
+    admin: f64,
+}
+
+/// Runs one turn of the load.
 fn turn(
     cluster: &Cluster,
     options: &LoadOptions,
     recording: &Recording,
     dashboards: u32,
     round: u32,
-) -> Result<f64> {
+) -> Result<Cost> {
     let url = &cluster.members[0].admin_url();
-    let before = cluster_seconds(cluster)?;
+    let (total, admin) = (cluster_seconds(cluster)?, admin_seconds(cluster)?);
     thread::scope(|scope| {
         let open = |dashboard| scope.spawn(move || recording.replay(url, dashboard, round));
         let replays = Vec::from_iter((0..dashboards).map(open));
@@ -81,7 +92,11 @@ fn turn(
         for replay in replays {
             replay.join().ok().context("a replay panicked")??;
         }
-        Ok((cluster_seconds(cluster)? - before) * 1e6 / summary.done as f64)
+        let per_client = |seconds: f64| seconds * 1e6 / summary.done as f64;
+        Ok(Cost {
+            total: per_client(cluster_seconds(cluster)? - total),
+            admin: per_client(admin_seconds(cluster)? - admin),
+        })
     })
 }
 
@@ -96,30 +111,35 @@ pub(crate) fn measure(cluster: &Cluster, recording: &Recording) -> Result<String
     };
     load::run(&options(RECORDING, Some(u64::from(CLIENTS))), &AtomicBool::new(false))?;
     let mut rounds = Vec::new();
-    for round in 0..ROUNDS {
-        let mut costs = [0.0_f64; 2];
+    for round in 0..ROUNDS * PASSES {
+        let mut costs = [Cost::default(); 2];
         for side in [round % 2, 1 - round % 2] {
             costs[side as usize] =
                 turn(cluster, &options(TURN, None), recording, side * DASHBOARDS, round)?;
         }
         rounds.push(costs);
     }
-    Ok(table(&rounds, recording.requests.len() as f64 * f64::from(DASHBOARDS)))
+    Ok(table(&rounds, recording.requests.len() as f64 * f64::from(DASHBOARDS * PASSES)))
 }
 
 /// Shows means, because a median would hide work that occurs in only a few turns.
-fn table(rounds: &[[f64; 2]], requests: f64) -> String {
-    let mean = |side: usize| rounds.iter().map(|it| it[side]).sum::<f64>() / rounds.len() as f64;
-    let (without, with) = (mean(0), mean(1));
-    let ratios = Vec::from_iter(rounds.iter().map(|[without, with]| with / without));
-    let all = Vec::from_iter(ratios.iter().map(|ratio| format!("{ratio:.2}"))).join(" ");
+fn table(rounds: &[[Cost; 2]], requests: f64) -> String {
+    let count = rounds.len() as f64;
+    let mean = |value: &dyn Fn(&[Cost; 2]) -> f64| rounds.iter().map(value).sum::<f64>() / count;
+    let one_percent = mean(&|it| it[0].total) / 100.0;
+    let row = |name: &str, part: fn(Cost) -> f64| {
+        let (without, with) = (mean(&|it| part(it[0])), mean(&|it| part(it[1])));
+        let variance = mean(&|it| (part(it[1]) - part(it[0]) - (with - without)).powi(2));
+        let error = (variance / (count - 1.0)).sqrt() / one_percent;
+        let added = (with - without) / one_percent;
+        format!("| {name} | {without:.1} | {with:.1} | {added:.1} | {error:.1} |\n")
+    };
     format!(
-        "| {DASHBOARDS} dashboards | requests | µs per client without | with | ratio | \
-         median ratio | ratios of the rounds |\n|---|---:|---:|---:|---:|---:|---|\n\
-         | peak load | {} | {without:.1} | {with:.1} | {:.3} | {:.3} | {all} |\n",
+        "| {DASHBOARDS} dashboards, {} requests | µs per client without | with | \
+         added, % of the total | standard error |\n|---|---:|---:|---:|---:|\n{}{}",
         thousands(requests),
-        with / without,
-        median(&ratios),
+        row("all threads", |cost| cost.total),
+        row("admin API threads", |cost| cost.admin),
     )
 }
 

@@ -234,12 +234,32 @@ pub(crate) fn cluster_seconds(cluster: &Cluster) -> Result<f64> {
 pub(crate) fn process_seconds(id: u32) -> Result<f64> {
     let text =
         fs::read_to_string(format!("/proc/{id}/stat")).context("a measured process is gone")?;
+    Ok(seconds_in(&text))
+}
+
+/// Returns the processor seconds that the members' admin threads have used. These threads exit when
+/// they are idle, so the result is the total minus the time of all other threads.
+pub(crate) fn admin_seconds(cluster: &Cluster) -> Result<f64> {
+    let mut seconds = cluster_seconds(cluster)?;
+    for id in cluster.members.iter().filter_map(|member| member.process_id()) {
+        for thread in fs::read_dir(format!("/proc/{id}/task"))? {
+            let stat = fs::read_to_string(thread?.path().join("stat")).unwrap_or_default();
+            if !stat.contains("(admin)") {
+                seconds -= seconds_in(&stat);
+            }
+        }
+    }
+    Ok(seconds)
+}
+
+/// Reads the processor seconds from the `stat` file of a process or thread.
+fn seconds_in(text: &str) -> f64 {
     // The name in parentheses may contain spaces. So the fields are counted from its end.
     let fields = text.rsplit(')').next().unwrap_or_default();
     let ticks = |at: usize| -> f64 {
         fields.split_whitespace().nth(at).and_then(|field| field.parse().ok()).unwrap_or(0.0)
     };
-    Ok((ticks(11) + ticks(12)) / TICKS)
+    (ticks(11) + ticks(12)) / TICKS
 }
 
 /// Returns the processor seconds that all processes of the machine have used.
