@@ -15,7 +15,7 @@ fn changes_and_refused_calls_are_logged_at_level_warn() {
     let hook = AuditHook::default();
     subscriber.json().flatten_event(true).finish().with(hook.clone()).init();
 
-    let called = Called::new();
+    let called = Called::configured();
     hook.attach(&called.member.shared);
     let body = r#"{"name":"audited","role":"read"}"#;
     assert_eq!(called.call("POST", "/v1/tokens", "application/json", body).0, 200);
@@ -35,6 +35,11 @@ fn changes_and_refused_calls_are_logged_at_level_warn() {
         json!([entry["result"], entry["address"], entry["details"]]),
         json!(["succeeded", "127.0.0.1", {"token": "audited", "role": "read"}])
     );
+
+    called.done("POST /v1/hosts", json!([{"name": "audited", "mac": "02:00:00:00:00:01"}]));
+    let trail = called.done("GET /v1/audit?limit=2000", Value::Null);
+    let mut entries = trail["items"].as_array().expect("a list").iter();
+    assert!(entries.any(|it| it["details"]["name"] == "audited"), "{trail}");
 }
 
 #[test]

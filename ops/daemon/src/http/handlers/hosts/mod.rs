@@ -159,13 +159,15 @@ async fn post(
 ) -> Result<Json<HostOutcome>, ApiError> {
     let Query(query) = query.map_err(|error| bad_request(error.body_text()))?;
     let count = entries.len();
+    let name = entries.first().filter(|_| count == 1).map(|entry| entry.name.clone());
     let origin = origin(&api, &caller, label, "");
     let (outcome, what) = match query.remove {
         true => (remove_all(&api, origin, &entries).await?, "hosts remove"),
         false => (change(&api, origin, entries, query.replace).await?, "host import"),
     };
     tracing::info!(
-        target: targets::API_HOSTS, event = events::ADMIN_CHANGE, caller = caller.0, what, count
+        target: targets::API_HOSTS, event = events::ADMIN_CHANGE, caller = caller.0, what, count,
+        name
     );
     Ok(Json(HostOutcome { warnings, ..outcome.0 }))
 }
