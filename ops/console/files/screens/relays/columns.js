@@ -6,6 +6,7 @@ import { h } from "../../lib/dom.js";
 import { number } from "../../lib/format.js";
 import { subnetHref } from "../../lib/location.js";
 import { isoTime, relativeTime } from "../../lib/time.js";
+import { isServing } from "../cluster/columns.js";
 
 /** @typedef {"address" | "coverage" | "clients" | "last_client"} Sort */
 /** @typedef {import("../../components/table.js").Column<Api["RelayAgent"], Sort>} RelayColumn */
@@ -14,12 +15,24 @@ const SUBNETS_SHOWN = 3;
 
 /** @type {Record<Api["RelayCoverage"], {tone: Tone, label: string, note: string}>} */
 export const COVERAGE = {
-  covered: { tone: "good", label: "Covered", note: "Reach at least two servers" },
-  not_covered: { tone: "warning", label: "Not covered", note: "Clients have no failover" },
+  covered: { tone: "good", label: "Covered", note: "Forward to two or more servers" },
+  not_covered: { tone: "warning", label: "Not covered", note: "Depend on one server" },
   unconfirmed: { tone: "warning", label: "Unconfirmed", note: "Not yet seen by every server" },
   unknown: { tone: "neutral", label: "Unknown", note: "Not enough data" },
   exempt: { tone: "neutral", label: "Exempt", note: "Configured for a single server" },
 };
+
+/** @param {Api["Member"][]} members */
+export const hasFailover = (members) => members.filter(isServing).length >= 2;
+
+/**
+ * A relay agent stays covered while a server is down, but that must not look healthy.
+ * @param {Api["RelayCoverage"]} coverage
+ * @param {Api["Member"][]} members
+ * @returns {Tone}
+ */
+export const coverageTone = (coverage, members) =>
+  coverage === "covered" && !hasFailover(members) ? "neutral" : COVERAGE[coverage].tone;
 
 /**
  * @param {Api["RelayAgent"]} relay
@@ -84,7 +97,7 @@ export const relayColumns = (members) => [
     title: "Coverage",
     sort: "coverage",
     value: ({ coverage }) => COVERAGE[coverage].label,
-    cell: ({ coverage }) => badge(COVERAGE[coverage].tone, COVERAGE[coverage].label),
+    cell: ({ coverage }) => badge(coverageTone(coverage, members), COVERAGE[coverage].label),
   },
   ...members.filter(({ role }) => role === "server").map(serverColumn),
   {

@@ -7,16 +7,19 @@ import { api } from "../../lib/api.js";
 import { h } from "../../lib/dom.js";
 import { count, joinNames, number } from "../../lib/format.js";
 import { status } from "../../lib/status.js";
-import { isServing } from "../cluster/columns.js";
 import { whenInCluster } from "../cluster/membership.js";
-import { COVERAGE, relayColumns } from "./columns.js";
+import { COVERAGE, coverageTone, hasFailover, relayColumns } from "./columns.js";
 
 const KINDS = /** @type {Api["RelayCoverage"][]} */ (Object.keys(COVERAGE));
 
-/** @param {Api["RelayCounts"]} counts */
-function coverageFigures(counts) {
+/**
+ * @param {Api["RelayCounts"]} counts
+ * @param {Api["Cluster"]} cluster
+ */
+function coverageFigures(counts, { members }) {
   const items = KINDS.filter((kind) => kind !== "exempt" || counts.exempt > 0).map((kind) => {
-    const { label, note, tone } = COVERAGE[kind];
+    const { label, note } = COVERAGE[kind];
+    const tone = coverageTone(kind, members);
     return { label, note, value: number(counts[kind]), tone: counts[kind] ? tone : undefined };
   });
   return figures(items);
@@ -27,7 +30,7 @@ function coverageFigures(counts) {
  * @param {Api["Cluster"]} cluster
  */
 function advice({ not_covered: uncovered }, { members }) {
-  if (members.filter(isServing).length < 2)
+  if (!hasFailover(members))
     return notice(
       "warning",
       h("strong", {}, "No failover."),
@@ -75,7 +78,7 @@ export default function (view) {
   view.show(() => [
     pageHeader("Relay agents"),
     whenInCluster((cluster) => [
-      counts && coverageFigures(counts),
+      counts && coverageFigures(counts, cluster),
       counts && advice(counts, cluster),
       card({ key: "matrix" }, list.render()),
     ]),
