@@ -34,6 +34,7 @@ def test_matrix_shows_a_missing_helper_address(browser, cluster, misconfigured):
     assert browser.column("Relay agents", "Relay agent")[0] == misconfigured
     assert paths(browser, "Dormitory") == ["Not covered", "Reached", "Not reached"]
     assert paths(browser, "Library") == paths(browser, "Cable north") == ["Covered", "Reached", "Reached"]
+    assert browser.texts(".figures .good")
     browser.check("relays")
 
     browser.open(f"relays?search={misconfigured}")
@@ -49,6 +50,11 @@ def test_draining_the_only_destination_needs_consent(browser, cluster, misconfig
     browser.tick("some clients will lose service")
     browser.press("Drain")
     browser.see("Drained")
+    browser.open("relays")
+    browser.see("Counts paths to 1 inactive server")
+    assert paths(browser, "Library")[0] == "No failover"
+    assert not browser.texts(".figures .good")
+    browser.open("cluster")
     browser.press("Undrain: dhcp-a")
     browser.see("dhcp-a is back in service.")
 
@@ -59,3 +65,5 @@ def test_failed_server_is_not_shown_as_reached(browser, cluster):
     browser.open("relays")
     browser.see("Fewer than two servers are active.")
     until(lambda: paths(browser, "Library")[2] == "Server unreachable", "dhcp-b is unreachable")
+    assert "Covered" not in browser.column("Relay agents", "Coverage")
+    assert not browser.texts(".figures .good")

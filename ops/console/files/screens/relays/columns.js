@@ -22,17 +22,19 @@ export const COVERAGE = {
   exempt: { tone: "neutral", label: "Exempt", note: "Configured for a single server" },
 };
 
-/** @param {Api["Member"][]} members */
-export const hasFailover = (members) => members.filter(isServing).length >= 2;
-
 /**
- * A relay agent stays covered while a server is down, but that must not look healthy.
- * @param {Api["RelayCoverage"]} coverage
+ * The API's coverage describes the paths, even to servers that are down or drained.
+ * @param {Api["RelayAgent"]} relay
  * @param {Api["Member"][]} members
- * @returns {Tone}
+ * @returns {{tone: Tone, label: string}}
  */
-export const coverageTone = (coverage, members) =>
-  coverage === "covered" && !hasFailover(members) ? "neutral" : COVERAGE[coverage].tone;
+function currentCoverage({ coverage, reaches, replies_lost }, members) {
+  const usable = members
+    .filter(isServing)
+    .filter(({ name }) => reaches.includes(name) && !replies_lost.includes(name));
+  if (coverage === "covered" && usable.length < 2) return { tone: "warning", label: "No failover" };
+  return COVERAGE[coverage];
+}
 
 /**
  * @param {Api["RelayAgent"]} relay
@@ -96,8 +98,11 @@ export const relayColumns = (members) => [
   {
     title: "Coverage",
     sort: "coverage",
-    value: ({ coverage }) => COVERAGE[coverage].label,
-    cell: ({ coverage }) => badge(coverageTone(coverage, members), COVERAGE[coverage].label),
+    value: (relay) => currentCoverage(relay, members).label,
+    cell: (relay) => {
+      const { tone, label } = currentCoverage(relay, members);
+      return badge(tone, label);
+    },
   },
   ...members.filter(({ role }) => role === "server").map(serverColumn),
   {
@@ -106,7 +111,7 @@ export const relayColumns = (members) => [
     cell: subnetsCell,
   },
   {
-    title: "Clients",
+    title: "Leases",
     sort: "clients",
     numeric: true,
     value: ({ clients }) => clients,

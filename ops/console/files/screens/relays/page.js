@@ -7,19 +7,26 @@ import { api } from "../../lib/api.js";
 import { h } from "../../lib/dom.js";
 import { count, joinNames, number } from "../../lib/format.js";
 import { status } from "../../lib/status.js";
+import { isServing } from "../cluster/columns.js";
 import { whenInCluster } from "../cluster/membership.js";
-import { COVERAGE, coverageTone, hasFailover, relayColumns } from "./columns.js";
+import { COVERAGE, relayColumns } from "./columns.js";
 
 const KINDS = /** @type {Api["RelayCoverage"][]} */ (Object.keys(COVERAGE));
 
 /**
+ * The counts do not tell which relay agents depend on an inactive server, so any of them may.
  * @param {Api["RelayCounts"]} counts
  * @param {Api["Cluster"]} cluster
  */
 function coverageFigures(counts, { members }) {
+  const inactive = members.filter((member) => member.role === "server" && !isServing(member));
+  const looks = { ...COVERAGE };
+  if (inactive.length) {
+    const note = `Counts paths to ${count(inactive.length, "inactive server")}`;
+    looks.covered = { ...COVERAGE.covered, tone: "warning", note };
+  }
   const items = KINDS.filter((kind) => kind !== "exempt" || counts.exempt > 0).map((kind) => {
-    const { label, note } = COVERAGE[kind];
-    const tone = coverageTone(kind, members);
+    const { label, note, tone } = looks[kind];
     return { label, note, value: number(counts[kind]), tone: counts[kind] ? tone : undefined };
   });
   return figures(items);
@@ -30,7 +37,7 @@ function coverageFigures(counts, { members }) {
  * @param {Api["Cluster"]} cluster
  */
 function advice({ not_covered: uncovered }, { members }) {
-  if (!hasFailover(members))
+  if (members.filter(isServing).length < 2)
     return notice(
       "warning",
       h("strong", {}, "No failover."),
