@@ -64,6 +64,26 @@ def test_a_client_that_ignores_its_offer(console, site):
     assert client.discover()
     console.open(f"search?q={client.mac}")
     console.see("has not accepted its offer")
+    urls = console.script("return performance.getEntriesByType('resource').map(({ name }) => name)")
+    assert {url.split("/v1/")[1].split("=")[0] for url in urls if "/v1/why" in url} == {"why?mac", "why6?mac"}
+
+
+def test_at_most_two_message_queries_are_in_flight(console):
+    console.open("search")
+    console.script("""
+        const send = fetch;
+        let active = 0;
+        window.inFlight = [];
+        window.fetch = (url, options) => {
+            if (!url.startsWith("v1/why")) return send(url, options);
+            inFlight.push(++active);
+            return send(url, options).finally(() => active--);
+        };
+    """)
+    console.search("02:ee:ee:ee:ee:01")
+    console.see("No results")
+    counts = console.script("return inFlight")
+    assert len(counts) > 2 and max(counts) == 2
 
 
 def test_text_that_matches_nothing(console):

@@ -1,6 +1,7 @@
 // The recent DHCP messages that the servers remember, in both address families.
 
 import { api } from "../../lib/api.js";
+import { concurrencyLimit } from "../../lib/limit.js";
 import { now } from "../../lib/time.js";
 import { inBothFamilies } from "../search/keys.js";
 import { uniqueBy } from "./model.js";
@@ -8,6 +9,9 @@ import { uniqueBy } from "./model.js";
 /** @typedef {Api["ClientExchange"] & Api["ClientExchange6"] & {at: number, isIpv6: boolean, server: string}} Message */
 
 export const POLL_SECONDS = 10;
+
+/** A member answers only four queries at a time, and all its users share them. */
+const limited = concurrencyLimit(2);
 
 /**
  * Whether the server left the message to another server, which is normal in a cluster.
@@ -59,8 +63,8 @@ function toReport({ items, servers }, isIpv6) {
 export async function loadMessages(keys, signal) {
   const reports = await inBothFamilies(
     keys,
-    async (query) => toReport(await api.get("/v1/why", { query, signal }), false),
-    async (query) => toReport(await api.get("/v1/why6", { query, signal }), true),
+    async (query) => toReport(await limited(() => api.get("/v1/why", { query, signal })), false),
+    async (query) => toReport(await limited(() => api.get("/v1/why6", { query, signal })), true),
   );
   /** @type {Message[]} */
   const items = [];

@@ -61,6 +61,21 @@ function explanation(messages) {
   );
 }
 
+/**
+ * Each key costs a query to every server, so relay options are tried only if no client matches.
+ * @param {string} text
+ * @param {AbortSignal} signal
+ */
+async function findMessages(text, signal) {
+  const keys = identifierKeys(text);
+  const clientKeys = keys.filter(({ mac, client_id, duid }) => mac || client_id || duid);
+  const byClient = await loadMessages(clientKeys, signal);
+  if (byClient.items.length) return byClient;
+  const relayKeys = keys.filter((key) => !clientKeys.includes(key));
+  const { items, unreachable } = await loadMessages(relayKeys, signal);
+  return { items, unreachable: [...new Set([...byClient.unreachable, ...unreachable])] };
+}
+
 function noResults() {
   const actions = button("View unserved clients", href("unserved"));
   return card({}, emptyState("No results", { icon: "search", text: NOT_SEEN, actions }));
@@ -78,7 +93,7 @@ export function diagnosis(view, text, hasMatches) {
     recordList(view, { label: "Past leases", key: "past" }),
   ];
   const recent = view.load(async (signal) => {
-    const { items, unreachable } = await loadMessages(identifierKeys(text), signal);
+    const { items, unreachable } = await findMessages(text, signal);
     const last = lastMessages(items).at(0) ?? items.at(0);
     const subnet =
       session.label && last?.subnet
