@@ -26,7 +26,7 @@ const pageActions = () => [
 const empty = () =>
   emptyState("No reservations", {
     icon: "reservations",
-    text: "A reservation assigns a fixed address, options or a boot file to a client, or blocks it. Reservations in network.toml are listed with their subnet.",
+    text: "A reservation assigns a fixed address, options or a boot file to a client, or blocks it.",
   });
 
 /**
@@ -77,7 +77,10 @@ export default function reservationsScreen(view) {
   view.show(() => {
     const hasBar = canChange && Boolean(list.page.data?.items.length);
     return [
-      pageHeader("Reservations", { actions: canChange && pageActions() }),
+      pageHeader("Reservations", {
+        subtitle: "Reservations in network.toml are listed only on their subnet's page.",
+        actions: canChange && pageActions(),
+      }),
       card({}, list.render(hasBar && selectionBar(selection, selectAll))),
     ];
   });
