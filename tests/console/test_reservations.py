@@ -49,7 +49,7 @@ def test_one_form_covers_both_families(site, console):
     console.fill("aftr-name (64)", "aftr.example.net")
     console.fill("Add DHCPv4 option", "ntp-servers", enter=True)
     console.fill("ntp-servers (42)", "noon", enter=True)
-    console.see("Could not save the reservation.")
+    console.see("Could not save the reservation. ntp-servers (42): ")
     console.check("reservation-invalid")
     console.fill("ntp-servers (42)", "10.24.0.123")
     save(console, "branch")
@@ -206,3 +206,14 @@ def test_label_limits_changes_to_its_subnets(site, browser):
     browser.see("with the label north")
     assert not {"Save", "Delete", "Replace device"} & set(browser.controls())
     browser.check("reservation-read-only")
+
+
+def test_error_names_its_field(console):
+    console.allow(400)
+    console.open("reservation")
+    console.fill("Name", "mistyped")
+    for label, valid in (("MAC address", "02:ee:00:00:00:01"), ("IPv6 address", "2001:db8:1::99")):
+        console.fill(label, "wrong", enter=True)
+        console.see(f"Could not save the reservation. {label}: ")
+        assert console.find(label).get_attribute("aria-invalid") == "true"
+        console.fill(label, valid)

@@ -92,6 +92,8 @@ def test_extend_a_full_pool_from_its_alert(admin, own_site):
     admin.press("Extend pool")
     admin.fill("Pools", "10.24.12.2-10.24.12.9")
     admin.see("Cannot apply")
+    assert admin.text("#review [role=alert] p").startswith("Pools: ")
+    assert admin.find("Pools").get_attribute("aria-invalid") == "true"
     admin.check("subnet-invalid")
     admin.fill("Pools", "10.24.12.2-10.24.12.6")
     save(admin)
@@ -197,3 +199,14 @@ def test_label_limits_changes(browser, own_site):
     assert own_site.get("/v1/subnets/10.24.5.0")["labels"] == ["north"]
     browser.open("edit-subnet?pool=homes")
     browser.heading("Not permitted")
+
+
+def test_error_names_its_field_until_it_is_corrected(admin):
+    admin.allow(422)
+    admin.open("edit-subnet?pool=homes")
+    admin.fill("Delegated length", "32")
+    admin.see("Cannot apply this change. Delegated length: ")
+    assert admin.find("Delegated length").get_attribute("aria-invalid") == "true"
+    admin.fill("Delegated length", "56")
+    admin.gone("Cannot apply")
+    assert admin.find("Delegated length").get_attribute("aria-invalid") is None

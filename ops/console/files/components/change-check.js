@@ -3,7 +3,7 @@
 import { hasStatus } from "../lib/api.js";
 import { h } from "../lib/dom.js";
 import { acceptedLoss, changePreview, leasesLost, lossCheckbox } from "./change-preview.js";
-import { errorNotice } from "./states.js";
+import { formErrorNotice } from "./form-errors.js";
 
 /** @import { Outcome } from "./change-preview.js" */
 /** @typedef {{dry_run?: boolean, max_leases_ended?: number}} ChangeQuery */
@@ -92,7 +92,7 @@ export class ChangeCheck {
   render() {
     const { outcome, error } = this.result;
     return [
-      Boolean(error) && errorNotice("Cannot apply this change.", error),
+      Boolean(error) && formErrorNotice("Cannot apply this change.", error),
       h("div", { role: "status" }, outcome && changePreview(outcome)),
       outcome && lossCheckbox(outcome),
     ];

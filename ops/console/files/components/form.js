@@ -2,6 +2,7 @@
 
 import { classes, h } from "../lib/dom.js";
 import { runOnce } from "./button.js";
+import { linkErrors } from "./form-errors.js";
 
 /** @typedef {import("../lib/dom.js").Attributes & {name: string, hint?: Child}} FieldOptions */
 /** @typedef {ReadonlyArray<readonly [value: string, text: string]>} Choices */
@@ -111,5 +112,5 @@ export function form({ submit, ...attributes }, ...content) {
     const element = /** @type {HTMLFormElement} */ (event.currentTarget);
     runOnce(element, () => submit(new FormData(element, event.submitter)));
   };
-  return h("form", { class: "stack", ...attributes, onsubmit }, content);
+  return linkErrors(h("form", { class: "stack", ...attributes, onsubmit }, content));
 }

@@ -3,7 +3,7 @@
 import { button } from "../../components/button.js";
 import { form, submitButton } from "../../components/form.js";
 import { row } from "../../components/layout.js";
-import { errorNotice } from "../../components/states.js";
+import { formErrorNotice } from "../../components/form-errors.js";
 import { lines } from "../../components/text.js";
 import { toast } from "../../components/toast.js";
 import { hasStatus } from "../../lib/api.js";
@@ -77,7 +77,7 @@ export class HostForm {
       const theirs = await loadHost(nameOf(ours), signal);
       this.#showFooter(() => this.#conflictNotice(ours, theirs));
     } else {
-      this.#showFooter(() => errorNotice("Could not save the reservation.", error));
+      this.#showFooter(() => formErrorNotice("Could not save the reservation.", error));
     }
   }
 
