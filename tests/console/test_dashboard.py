@@ -75,6 +75,15 @@ def test_time_range_is_requested_and_survives_a_reload(console):
     assert console.texts("#view [aria-pressed=true]") == ["24 h"]
 
 
+def test_long_range_starts_at_the_first_measurement_and_keeps_the_figures(console, site):
+    until(lambda: site.get("/v1/activity", range="24h")["points"], "a measurement")
+    console.open("dashboard?range=24h")
+    console.received("/v1/activity?range=15m")
+    activity = console.script("return (await load('screens/dashboard/activity.js')).loadActivity('24h')")
+    assert activity["charts"]["points"][0]["at"] == activity["charts"]["since"]
+    assert activity["figures"]["step"] == site.get("/v1/activity", range="15m")["step"]
+
+
 def test_full_pool_impairs_the_service(browser, server):
     server.client("Kiosks").lease()
     assert server.client("Kiosks").discover() is None

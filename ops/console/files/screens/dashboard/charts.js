@@ -57,7 +57,7 @@ function plot(chart, metric, { points, step, since, missing }) {
 /**
  * Returns the function that draws the charts.
  * @param {View} view
- * @param {import("../../lib/resource.js").Resource<Api["Activity"]>} activity
+ * @param {import("../../lib/resource.js").Resource<import("./activity.js").Activities>} activity
  */
 export function activityCharts(view, activity) {
   const cards = METRICS.map((metric) => {
@@ -65,7 +65,7 @@ export function activityCharts(view, activity) {
     return () =>
       card(
         { title: metric.label, actions: legend(metric.series) },
-        whenLoaded(activity, (data) => plot(chart, metric, data)),
+        whenLoaded(activity, (data) => plot(chart, metric, data.charts)),
       );
   });
   return () => columns(cards.map((draw) => draw()));

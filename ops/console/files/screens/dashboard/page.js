@@ -10,6 +10,7 @@ import { href, setParams } from "../../lib/location.js";
 import { hasRole } from "../../lib/session.js";
 import { CACHED, POLL_SECONDS, staleSince, status } from "../../lib/status.js";
 import { NAME, ROLE, STATUS, UPTIME, safeToStopColumn } from "../cluster/columns.js";
+import { loadActivity } from "./activity.js";
 import { alertsCard } from "./alerts.js";
 import { activityCharts } from "./charts.js";
 import { eventsCard } from "./events.js";
@@ -59,10 +60,7 @@ function membersCard(members, redundancy) {
 export default function dashboard(view) {
   const range = () =>
     (RANGES.find(([value]) => value === view.params.get("range")) ?? RANGES[0])[0];
-  const activity = view.load(
-    (signal) => api.get("/v1/activity", { query: { range: range() }, signal }),
-    POLL_SECONDS,
-  );
+  const activity = view.load((signal) => loadActivity(range(), signal), POLL_SECONDS);
   const redundancy = view.load(
     (signal) => api.get("/v1/cluster/redundancy", { query: CACHED, signal }),
     POLL_SECONDS,
@@ -98,7 +96,7 @@ export default function dashboard(view) {
   view.show(() => [
     pageHeader("Dashboard", { actions: segmented("Time range", RANGES, range(), chooseRange) }),
     whenLoaded(status, (current) => [
-      keyFigures(current, activity.data, relays.data),
+      keyFigures(current, activity.data?.figures, relays.data),
       alertsCard(current.verdict.items),
       current.cluster.members.length > 0 && details(current.cluster),
     ]),
