@@ -173,3 +173,6 @@ export async function resumeService() {
     success: "Service resumed. Check the Cluster page for address conflicts.",
   });
 }
+
+/** An alert names this command in its advice when resuming is appropriate. */
+export const RESUME_COMMAND = "`leasehold cluster resume`";

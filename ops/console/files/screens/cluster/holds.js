@@ -9,8 +9,9 @@ import { timestamp } from "../../components/text.js";
 import { api } from "../../lib/api.js";
 import { capitalize } from "../../lib/format.js";
 import { may } from "../../lib/session.js";
+import { status } from "../../lib/status.js";
 import { isoTime } from "../../lib/time.js";
-import { isResumable, resumeService } from "./actions.js";
+import { RESUME_COMMAND, isResumable, resumeService } from "./actions.js";
 import { addressLink } from "./address-link.js";
 import { hasQuorum } from "./columns.js";
 
@@ -56,8 +57,16 @@ export function poolHoldsCard(cluster) {
   const { waits = [] } = cluster;
   if (!waits.length) return null;
   const canResume = may("admin") && hasQuorum(cluster) && waits.some(isResumable);
+  const isAdvised = status.data?.verdict.items.some(({ advice }) =>
+    advice.includes(RESUME_COMMAND),
+  );
   const actions =
-    canResume && button("Resume service", resumeService, { kind: "danger", small: true });
+    canResume &&
+    button(
+      "Resume service",
+      resumeService,
+      isAdvised ? { kind: "danger", small: true } : { kind: "link" },
+    );
   return card(
     { title: "Held addresses", actions },
     table(waits, { label: "Held addresses", columns: COLUMNS, stacked: true }),

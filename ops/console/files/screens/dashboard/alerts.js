@@ -9,7 +9,13 @@ import { capitalize } from "../../lib/format.js";
 import { href, subnetHref } from "../../lib/location.js";
 import { may } from "../../lib/session.js";
 import { shortTime } from "../../lib/time.js";
-import { createCluster, declarePartnerDown, resumeService, undrain } from "../cluster/actions.js";
+import {
+  RESUME_COMMAND,
+  createCluster,
+  declarePartnerDown,
+  resumeService,
+  undrain,
+} from "../cluster/actions.js";
 
 /** @typedef {[text: string, action: string | (() => unknown)]} Action */
 
@@ -23,7 +29,7 @@ const TONES = { critical: "critical", warning: "warning", notice: "info" };
 const COMMANDS = [
   ["`leasehold cluster init`", ["Create cluster", createCluster]],
   ["`leasehold cluster partner-down`", ["Declare partner-down", declarePartnerDown]],
-  ["`leasehold cluster resume`", ["Resume service", resumeService]],
+  [RESUME_COMMAND, ["Resume service", resumeService]],
 ];
 
 /**
