@@ -77,7 +77,7 @@ export const recordList = (view, options) =>
 
 /** @param {Records} records */
 export const coverage = ({ since }) =>
-  `${since ? `Records go back to ${zonedTime(since)}.` : "The start of the records is unknown."} Times are in ${zoneName()}.`;
+  `${since ? `Records go back to ${dateTime(since)}.` : "The start of the records is unknown."} Times are in ${zoneName()}.`;
 
 /** @param {Records} records */
 export const truncationNotice = ({ isTruncated }) =>

@@ -33,12 +33,23 @@ export const searchLink = (identifier) =>
 export const clipped = (text, content = text) =>
   text && h("div", { class: "clipped", title: text }, content);
 
+/**
+ * Lets an IPv6 address wrap between its groups.
+ * @param {string} address
+ */
+const wrappable = (address) =>
+  h(
+    "span",
+    { class: "mono" },
+    address.split(/(?<=:)(?!:)/).map((group) => [group, h("wbr")]),
+  );
+
 /** @param {Pick<LeaseRow, "address" | "vpn" | "reserved">} lease */
 export const addressCell = ({ address, vpn, reserved }) =>
   h(
     "div",
     { class: "lease-address" },
-    link(leaseHref(address, vpn), mono(address)),
+    link(leaseHref(address, vpn), wrappable(address)),
     vpnTag(vpn),
     reserved && tag("Reserved"),
   );

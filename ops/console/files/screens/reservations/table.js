@@ -104,7 +104,7 @@ export function reservationList(view, { subnet, vpn, text, ...options }) {
     columns: [NAME, ...DETAILS],
     exportColumns: EXPORT_COLUMNS,
     rowKey: nameOf,
-    empty: () => emptyState("No reservations"),
+    empty: () => emptyState("No reservations in the host database"),
     load: (page, filters, signal) => {
       const kind = KINDS.find(([value]) => value === filters.kind)?.[0];
       const query = { ...page, subnet, vpn, kind, text: [text, page.text].join(" ").trim() };

@@ -4,6 +4,7 @@ import { button } from "../../components/button.js";
 import { columns, figures, pageHeader } from "../../components/layout.js";
 import { mono, tag, utilizationTone, vpnTag } from "../../components/text.js";
 import { NONE, number, percent } from "../../lib/format.js";
+import { status } from "../../lib/status.js";
 import { date } from "../../lib/time.js";
 import { clientCards } from "./clients.js";
 import { KINDS, editHref, mayEdit, nameOf } from "./kinds.js";
@@ -61,6 +62,8 @@ function keyFigures(subnet) {
     ];
   const share = percent(used, size);
   const tone = utilizationTone(share);
+  const mayBeHeld = status.data?.cluster.waits?.length;
+  const availability = mayBeHeld ? "Some may be held after a failure" : "Available to new clients";
   return [
     {
       label: "Used",
@@ -68,7 +71,7 @@ function keyFigures(subnet) {
       tone: tone === "info" ? undefined : tone,
       note: `${number(used)} of ${number(size)} ${units}`,
     },
-    { label: "Free", value: number(free), note: "Available to new clients" },
+    { label: "Free", value: number(free), note: availability },
     leases,
     { label: "Full by", ...forecast(subnet) },
   ];
