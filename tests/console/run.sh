@@ -16,5 +16,10 @@ CONSOLE_PICTURES=${CONSOLE_PICTURES:+$(realpath -m "$CONSOLE_PICTURES")}
 CONSOLE_TOOLS=$("$here/../install-npm-packages.sh" "$here")
 export LEASEHOLD_BIN CONSOLE_PICTURES CONSOLE_TOOLS
 cd "$here"
+# Chromium aborts its requests whenever one of the machine's network interfaces changes.
+isolated=()
+if unshare --net ip link set lo up 2>/dev/null; then
+  isolated=(unshare --net sh -c 'ip link set lo up && exec "$@"' sh)
+fi
 # Debian's Selenium is installed for Debian's Python.
-exec /usr/bin/python3 -B -m pytest "$@"
+exec "${isolated[@]}" /usr/bin/python3 -B -m pytest "$@"
