@@ -7,7 +7,7 @@ import { inBothFamilies } from "../search/keys.js";
 /**
  * @typedef {LeaseRow
  *   & Pick<Api["Lease"], "starts" | "member" | "giaddr" | "subscriber_id" | "relay_id" | "wait">
- *   & Partial<Pick<Api["Lease6"], "iaid" | "preferred_until" | "link_address">>} Lease
+ *   & Partial<Pick<Api["Lease6"], "preferred_until" | "link_address">>} Lease
  */
 
 const LIMIT = 10_000;
@@ -18,8 +18,9 @@ const LIMIT = 10_000;
  */
 export function toLease(lease) {
   const shared = { ...lease, hostname: lease.hostname_text, last_transaction: lease.cltt };
-  if ("ip" in lease) return { ...shared, address: lease.ip, kind: "ipv4" };
-  return { ...shared, address: lease.prefix, kind: lease.kind === "prefix" ? "prefix" : "ipv6" };
+  if ("ip" in lease) return { ...shared, address: lease.ip, kind: "ipv4", relay: lease.giaddr };
+  const kind = lease.kind === "prefix" ? "prefix" : "ipv6";
+  return { ...shared, address: lease.prefix, kind, relay: lease.link_address };
 }
 
 /** @param {LeaseRow | undefined} lease */
