@@ -1,7 +1,7 @@
 import js from "@eslint/js";
 import globals from "globals";
 
-const inBrowser = ["ops/console/files/**"];
+const inBrowser = ["ops/console/files/**", "tests/console/benchmark/**"];
 
 export default [
   js.configs.recommended,
