@@ -8,6 +8,9 @@ use tests::wait;
 
 use crate::formation::refused;
 
+/// A server does not offer a range within 3 s of giving it away, so clients must try for longer.
+const RETRANSMIT_AFTER_DRAIN: std::time::Duration = std::time::Duration::from_secs(1);
+
 fn cannot_stop(member: &MemberProcess, words: &[&str]) -> Result<()> {
     refused(&member.command(&["cluster", "can-stop"])?, words)
 }
@@ -135,6 +138,7 @@ fn a_drain_is_suspended_while_the_last_server_is_stopped_and_can_end_with_a_rest
     ensure!(cluster.members[0].stop()?.success());
     let (mut v4, mut v6) = (Subscribers::v4(&cluster, 1)?, Subscribers::v6(&cluster)?);
     cluster.wait_ready()?;
+    v4.retransmit_after = RETRANSMIT_AFTER_DRAIN;
     assert_eq!([v4.serve(10)?, v6.serve(10)?], [10, 10], "{}", cluster.last_words());
     assert!(
         cluster.members[1]
@@ -170,6 +174,7 @@ fn a_stop_right_after_an_undrain_leaves_free_addresses_to_the_other_server() -> 
     cluster.members[0].succeed(&["cluster", "undrain", "m2"])?;
     ensure!(cluster.members[0].stop()?.success());
     let (mut v4, mut v6) = (Subscribers::v4(&cluster, 1)?, Subscribers::v6(&cluster)?);
+    v4.retransmit_after = RETRANSMIT_AFTER_DRAIN;
     cluster.wait_ready()?;
     assert_eq!([v4.serve(10)?, v6.serve(10)?], [10, 10], "{}", cluster.last_words());
     Ok(())
