@@ -154,7 +154,9 @@ def test_conflicts_after_a_split_brain(browser, own_cluster):
     second, second6 = a.client(servers=[a]), a.client6(servers=[a])
     a.cli("host", "add", "second", "--mac", second.mac, "--address", first.address)
     a.cli("host", "add", "second6", "--duid", second6.duid, "--prefix", first6.prefix)
-    assert (second.lease().address, second6.lease().prefix) == (first.address, first6.prefix)
+    # A new reservation takes effect only after its address has left the pool.
+    until(lambda: second.lease().address == first.address, "the reserved address")
+    until(lambda: second6.lease().prefix == first6.prefix, "the reserved prefix")
     b.start()
     until(lambda: b.get("/v1/cluster")["reason"] == "replaced", "dhcp-b learns that it was replaced")
     joined = b.post("/v1/cluster/join", {"peer": a.peer, **a.post("/v1/cluster/token", {})})

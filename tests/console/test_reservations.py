@@ -53,9 +53,9 @@ def test_one_form_covers_both_families(site, console):
     console.check("reservation-invalid")
     console.fill("ntp-servers (42)", "10.24.0.123")
     save(console, "branch")
-    assert client.lease().address == "10.24.4.11"
+    until(lambda: client.lease().address == "10.24.4.11", "the reserved address")
     assert socket.inet_ntoa(client.options[42]) == "10.24.0.123"
-    assert client6.lease().prefix == "2001:db8:911::/48"
+    until(lambda: client6.lease().prefix == "2001:db8:911::/48", "the reserved prefix")
     assert stored(site, "branch")["ipv6"]["options"] == {"aftr-name": "aftr.example.net"}
 
 
