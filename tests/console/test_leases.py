@@ -45,6 +45,10 @@ def test_a_long_list_is_paged_sorted_and_exported(browser, own_site):
     until(lambda: browser.column("Leases", "Address")[0] == "10.24.10.60", "descending order")
     rows = csv.DictReader(browser.download().splitlines())
     assert [row["MAC"] for row in rows] == [lease["mac"] for lease in reversed(leases)]
+    assert ",".join(rows.fieldnames).startswith(
+        "Address,Host name,MAC,Maker,Vendor class,Expires,State,Subnet,VPN,"
+        "Host,Client ID,Relay agent,Circuit ID,Remote ID"
+    )
 
 
 def test_the_lease_page_describes_the_client(console, site):

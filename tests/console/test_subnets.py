@@ -36,6 +36,7 @@ def test_names_and_notes_stay_text(admin, own_site):
     admin.open("subnets?search=10.40.0.0/24")
     [row] = csv.DictReader(admin.download().splitlines())
     assert (row["Prefix"], row["Name"]) == ("10.40.0.0/24", "'=1+1")
+    assert list(row)[:9] == ["Prefix", "Name", "VLAN", "VPN (VRF)", "Labels", "Note", "Pool size", "In use, %", "Free"]
     admin.press("=1+1")
     assert admin.fact("Note") == HOSTILE
     admin.see("No pool")

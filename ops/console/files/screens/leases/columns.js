@@ -123,21 +123,22 @@ export const COLUMNS = [ADDRESS, HOSTNAME, CLIENT, VENDOR, SUBNET, STATE, EXPIRE
 
 /** @type {Column[]} */
 export const EXPORT_COLUMNS = [
+  // Scripts rely on the headings and order of 0.2.0, so add new columns at the end.
   ADDRESS,
-  { title: "VPN", value: (lease) => lease.vpn },
-  HOSTNAME,
+  { ...HOSTNAME, title: "Host name" },
   { title: "MAC", value: (lease) => lease.mac },
-  { title: "Client ID", value: (lease) => lease.client_id },
-  { title: "DUID", value: (lease) => lease.duid },
-  VENDOR,
+  { ...VENDOR, title: "Maker" },
   { title: "Vendor class", value: (lease) => lease.vendor_class },
+  EXPIRES,
+  STATE,
   SUBNET,
-  { title: "Prefix pool", value: (lease) => lease.prefix_pool },
-  { title: "Reservation", value: (lease) => lease.host },
-  { title: "IAID", value: (lease) => lease.iaid },
+  { title: "VPN", value: (lease) => lease.vpn },
+  { title: "Host", value: (lease) => lease.host },
+  { title: "Client ID", value: (lease) => lease.client_id },
   { title: "Relay agent", value: (lease) => lease.relay },
   { title: "Circuit ID", value: (lease) => lease.circuit_id },
   { title: "Remote ID", value: (lease) => lease.remote_id },
-  STATE,
-  EXPIRES,
+  { title: "DUID", value: (lease) => lease.duid },
+  { title: "IAID", value: (lease) => lease.iaid },
+  { title: "Prefix pool", value: (lease) => lease.prefix_pool },
 ];

@@ -23,19 +23,21 @@ const KIND_CHOICES = [
   ["prefix_pool", "Prefix pools"],
 ];
 
-/** @type {Column[]} */
-const DESCRIPTION = [
-  NAME,
-  PREFIX,
-  { title: "Type", optional: true, value: ({ kind }) => KINDS[kind].title },
-  { title: "VLAN", sort: "vlan", optional: true, value: ({ vlan }) => vlan },
-  {
-    title: "Labels",
-    optional: true,
-    value: ({ labels }) => labels.join(" "),
-    cell: ({ labels }) => labels.length > 0 && row(labels.map(tag)),
-  },
-];
+/** @type {Column} */
+const TYPE = { title: "Type", optional: true, value: ({ kind }) => KINDS[kind].title };
+
+/** @type {Column} */
+const VLAN = { title: "VLAN", sort: "vlan", optional: true, value: ({ vlan }) => vlan };
+
+/** @type {Column} */
+const LABELS = {
+  title: "Labels",
+  optional: true,
+  value: ({ labels }) => labels.join(" "),
+  cell: ({ labels }) => labels.length > 0 && row(labels.map(tag)),
+};
+
+const DESCRIPTION = [NAME, PREFIX, TYPE, VLAN, LABELS];
 
 /** @type {Column} */
 const FULL_BY = {
@@ -58,15 +60,20 @@ const EDIT = {
 
 /** @type {Column[]} */
 const EXPORTED = [
-  ...DESCRIPTION,
-  { title: "VPN", value: ({ vpn }) => vpn },
-  { title: "Shared network", value: ({ network }) => network },
+  // Scripts rely on the headings and order of 0.2.0, so add new columns at the end.
+  PREFIX,
+  NAME,
+  VLAN,
+  { title: "VPN (VRF)", value: ({ vpn }) => vpn },
+  LABELS,
   { title: "Note", value: ({ note }) => note },
-  { title: "Pools", value: ({ pools }) => pools.join(" ") },
-  { title: "Size", value: ({ size }) => size },
-  { title: "Active leases", value: ({ active_leases }) => active_leases },
-  { ...USED, title: "Used (%)" },
+  { title: "Pool size", value: ({ size }) => size },
+  { ...USED, title: "In use, %" },
   FREE,
+  TYPE,
+  { title: "Shared network", value: ({ network }) => network },
+  { title: "Pools", value: ({ pools }) => pools.join(" ") },
+  { title: "Active leases", value: ({ active_leases }) => active_leases },
   FULL_BY,
 ];
 
