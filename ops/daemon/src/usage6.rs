@@ -41,12 +41,11 @@ pub(crate) fn usage6(backend: &RunningMember) -> Vec<PoolUsage6> {
     count_all(backend, true)
 }
 
-/// Returns the pools with the smallest free share, without their states. It reads no binding.
-pub(crate) fn fullest(backend: &RunningMember, limit: usize) -> Vec<PoolUsage6> {
+/// Returns all pools, the fullest first, without their states. It reads no binding.
+pub(crate) fn fullest(backend: &RunningMember) -> Vec<PoolUsage6> {
     let share = |it: &PoolUsage6| it.free.values().sum::<u64>() as f64 / it.size.max(1) as f64;
     let mut pools = count_all(backend, false);
     pools.sort_by(|one, other| share(one).total_cmp(&share(other)));
-    pools.truncate(limit);
     pools
 }
 

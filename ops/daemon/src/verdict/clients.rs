@@ -11,6 +11,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// A pool with less free addresses is a problem, as in the alert `LeaseholdPoolNearlyFull`.
 const NEARLY_FULL_PERCENT: u64 = 5;
+/// The maximum number of pools that are named for each family.
+const POOLS_MAX: usize = 10;
 
 pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
     let mut all: Vec<ServiceProblem> = Vec::new();
@@ -21,7 +23,7 @@ pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
     // After a restore no pool has free addresses, and a larger one would not help.
     if evidence.cluster.waits.iter().all(|wait| wait.kind != WaitKind::UnseenLeases) {
         let pools = evidence.pools.iter().filter(|it| it.size != 1 || refuses);
-        all.extend(pools.filter_map(|it| pool(it, evidence)));
+        all.extend(pools.filter_map(|it| pool(it, evidence)).take(POOLS_MAX));
     }
     if !evidence
         .cluster
@@ -30,7 +32,7 @@ pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
         .any(|wait| matches!(wait.kind, WaitKind::UnseenLeases | WaitKind::UnseenLeases6))
     {
         let pools = evidence.pools6.iter().filter(|it| it.size != 1 || refuses6);
-        all.extend(pools.filter_map(pool6).map(of_ipv6));
+        all.extend(pools.filter_map(pool6).take(POOLS_MAX).map(of_ipv6));
     }
     all.extend(unserved(findings().flat_map(|it| &it.unserved), "an address", "mac"));
     all.extend(

@@ -21,9 +21,9 @@ const SOON_SECONDS: u64 = 14 * 86_400;
 /// Everything from which the verdict follows.
 pub(crate) struct Evidence {
     pub(crate) cluster: Cluster,
-    /// The pools that are full soonest.
+    /// All IPv4 pools, the most urgent first.
     pub(crate) pools: Vec<PoolTrend>,
-    /// The fullest IPv6 pools.
+    /// All IPv6 pools, the fullest first.
     pub(crate) pools6: Vec<PoolUsage6>,
     /// The findings of the servers that have answered, by member id.
     pub(crate) findings: BTreeMap<u64, Findings>,

@@ -153,6 +153,14 @@ fn all_clients_are_served_only_if_nothing_keeps_an_address_from_one() {
 }
 
 #[test]
+fn pools_of_one_address_do_not_count_toward_the_ten_named_pools() {
+    let single = (0..20).map(|_| PoolTrend { size: 1, ..pool(0, 0) });
+    let pools = single.chain((0..20).map(|_| pool(5, 3))).collect();
+    let said = said(&Evidence { pools, ..healthy() });
+    assert_eq!(said[1..], ["warning: 10.0.0.0/24 is running out of addresses"; 10]);
+}
+
+#[test]
 fn after_a_restore_the_one_problem_is_the_wait() {
     let wait = json!({
         "kind": "unseen_leases", "scope": "", "until": NOW + 9, "command": "c", "statement": "s",

@@ -21,8 +21,6 @@ use replication_ledger::{MemberId, Role};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// The most pools that are named.
-const POOLS_MAX: usize = 10;
 /// A server that has just stopped must not delay the answer for longer.
 const QUESTION_TIMEOUT: Duration = Duration::from_millis(700);
 
@@ -80,10 +78,10 @@ pub(super) async fn ask_servers(
 pub(super) async fn assess(api: &Api, findings: &ServerFindings) -> Overview {
     let shared = api.clone();
     let (cluster, pools, pools6, reports) = blocking(move || {
-        let pools6 = usage6::fullest(&shared.backend, POOLS_MAX);
+        let pools6 = usage6::fullest(&shared.backend);
         let cluster = cluster::shown(&shared);
         let reports = redundancy::evidence(&cluster, &shared.backend, &shared.coverage);
-        (cluster, console::data::fullest(&shared, POOLS_MAX), pools6, reports)
+        (cluster, console::data::fullest(&shared, ""), pools6, reports)
     })
     .await;
     // A server of an earlier release answers nothing.

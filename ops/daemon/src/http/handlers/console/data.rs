@@ -87,14 +87,17 @@ async fn pools(State(api): State<Api>, Query(query): Query<PoolQuery>) -> Json<P
     Json(blocking(move || find(&api, &query)).await)
 }
 
-/// Returns the pools that are full soonest. This may take some milliseconds.
-pub(crate) fn fullest(api: &Api, limit: usize) -> Vec<PoolTrend> {
-    find(api, &PoolQuery { limit: Some(limit), ..PoolQuery::default() }).items
+fn find(api: &Api, query: &PoolQuery) -> PoolTrendPage {
+    let mut items = fullest(api, &query.search);
+    let total = items.len() as u64;
+    items.truncate(query.limit.unwrap_or(POOLS).clamp(1, POOLS_MAX));
+    PoolTrendPage { items, next: None, total }
 }
 
-fn find(api: &Api, query: &PoolQuery) -> PoolTrendPage {
+/// Returns the pools that match `search`, the most urgent first. This may take some milliseconds.
+pub(crate) fn fullest(api: &Api, search: &str) -> Vec<PoolTrend> {
     let free: BTreeMap<_, _> = free_addresses(&api.backend).into_iter().collect();
-    let search = query.search.to_lowercase();
+    let search = search.to_lowercase();
     let mut items: Vec<PoolTrend> = api.backend.read(|view| {
         let subnets = view.globals().settings.subnets.iter();
         let pools = subnets.flat_map(|subnet| subnet.pool_ranges().map(move |pool| (subnet, pool)));
@@ -116,15 +119,13 @@ fn find(api: &Api, query: &PoolQuery) -> PoolTrendPage {
         });
         known.filter(|pool| search.is_empty() || has_text(pool, &search)).collect()
     });
-    let total = items.len() as u64;
     // Full pools come first, then those that will be full soonest, then those with the smallest
     // free part.
     items.sort_by_key(|pool| {
         let full_at = if pool.free == 0 { 0 } else { pool.full_at.unwrap_or(u64::MAX) };
         (full_at, pool.free.saturating_mul(10_000) / pool.size.max(1))
     });
-    items.truncate(query.limit.unwrap_or(POOLS).clamp(1, POOLS_MAX));
-    PoolTrendPage { items, next: None, total }
+    items
 }
 
 fn has_text(pool: &PoolTrend, search: &str) -> bool {
