@@ -11,8 +11,14 @@ use crate::formation::refused;
 /// A server does not offer a range within 3 s of giving it away, so clients must try for longer.
 const RETRANSMIT_AFTER_DRAIN: std::time::Duration = std::time::Duration::from_secs(1);
 
+/// A member that is slow to report is an obstacle itself and hides the others, so this waits for
+/// the expected one. No answer may call the stop safe.
 fn cannot_stop(member: &MemberProcess, words: &[&str]) -> Result<()> {
-    refused(&member.command(&["cluster", "can-stop"])?, words)
+    wait::success(|| {
+        let answer = member.command(&["cluster", "can-stop"])?;
+        assert!(!answer.status.success(), "it is safe to stop {} despite {words:?}", member.name);
+        refused(&answer, words)
+    })
 }
 
 fn coverage(at: &MemberProcess) -> Result<Vec<String>> {
@@ -56,7 +62,7 @@ fn a_relay_agent_that_reaches_one_server_blocks_its_stop_until_it_is_corrected()
         cluster.members[0].metric("leasehold_member_can_stop", &["member=\"1\""])?,
         Some(0.0)
     );
-    cluster.members[1].succeed(&["cluster", "can-stop"])?;
+    cluster.members[1].succeed(&["cluster", "can-stop", "--wait", "1m"])?;
 
     // The evidence survives a restart of both, and counts as an outage while the one server is down.
     for member in &mut cluster.members {
@@ -66,7 +72,7 @@ fn a_relay_agent_that_reaches_one_server_blocks_its_stop_until_it_is_corrected()
     cluster.wait_ready()?;
     refused(&cluster.members[1].command(&["status", "--check"])?, &["not reaching any server"])?;
     cluster.members[0].start()?;
-    wait::success(|| cannot_stop(&cluster.members[0], &reason))?;
+    cannot_stop(&cluster.members[0], &reason)?;
 
     cluster.apply(&format!(
         "[cluster]\nsingle_server_relays = [\"2001:db8::/32\"]\n{NETWORK}{NETWORK6}"
@@ -75,8 +81,11 @@ fn a_relay_agent_that_reaches_one_server_blocks_its_stop_until_it_is_corrected()
     cluster.apply(&format!("{NETWORK}{NETWORK6}"))?;
     cannot_stop(&cluster.members[0], &reason)?;
     v6.forward_to(&cluster, &[0, 1]);
-    assert_eq!(v6.serve(1)?, 1);
-    cluster.members[0].succeed(&["cluster", "can-stop"])?;
+    // The client may be served before the other server has read its message.
+    wait::success(|| {
+        assert_eq!(v6.serve(1)?, 1);
+        cluster.members[0].succeed(&["cluster", "can-stop"]).map(drop)
+    })?;
 
     v4.deaf_to = Some(*cluster.members[1].addresses.dhcp.ip());
     assert_eq!(v4.serve(40)?, 40);

@@ -84,12 +84,18 @@ fn a_lease_taken_from_one_server_is_renewed_by_the_other() -> Result<()> {
     let client = Client::new(2);
     let ack = client.obtain(&cluster.relay(1, 0)?)?;
     cluster.members[0].kill()?;
-    let renewed =
-        cluster.relay(1, 1)?.exchange(&client.request_extension(ack.yiaddr), wait::TIMEOUT)?;
-    ensure!(renewed.kind() == kind::ACK, "type {}", renewed.kind());
-    ensure!(renewed.yiaddr == ack.yiaddr, "{} became {}", ack.yiaddr, renewed.yiaddr);
-    ensure!(renewed.number(option::LEASE_TIME) == Some(7200), "{renewed:?}");
-    Ok(())
+    let relay = cluster.relay(1, 1)?;
+    let renew = || {
+        let renewed = relay.exchange(&client.request_extension(ack.yiaddr), wait::TIMEOUT)?;
+        assert_eq!((renewed.kind(), renewed.yiaddr), (kind::ACK, ack.yiaddr));
+        anyhow::Ok(renewed.number(option::LEASE_TIME))
+    };
+    // During a slow election the survivor is isolated, and grants only short leases.
+    wait::success(|| {
+        let seconds = renew()?;
+        ensure!(seconds == Some(7200), "the lease time is {seconds:?}");
+        Ok(())
+    })
 }
 
 #[test]
