@@ -19,7 +19,10 @@ ip netns add "$lab" 2>/dev/null || skip "there are no network namespaces here"
 finish() {
   status=$?
   for leader in "$work"/*.leader; do
-    [ ! -e "$leader" ] || kill -KILL "$(cat "$leader")" 2>/dev/null || true
+    [ -e "$leader" ] || continue
+    [ $status = 0 ] || timeout 20 nsenter --target "$(cat "$leader")" --all -- \
+      journalctl --no-pager --unit leasehold >"${leader%.leader}-journal.out" 2>&1 || true
+    kill -KILL "$(cat "$leader")" 2>/dev/null || true
   done
   jobs -p | xargs --no-run-if-empty kill 2>/dev/null || true
   wait

@@ -478,7 +478,8 @@ impl MemberProcess {
     pub fn succeed(&self, arguments: &[&str]) -> Result<String> {
         let output = self.command(arguments)?;
         let errors = String::from_utf8_lossy(&output.stderr);
-        ensure!(output.status.success(), "leasehold {}: {errors}", arguments.join(" "));
+        let printed = String::from_utf8_lossy(&output.stdout);
+        ensure!(output.status.success(), "leasehold {}: {errors}{printed}", arguments.join(" "));
         String::from_utf8(output.stdout).context("not UTF-8")
     }
 
