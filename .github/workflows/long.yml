@@ -28,6 +28,7 @@ jobs:
           - upgrade-0.2.0
           - imports
           - packages
+          - screens
           - alerts
           - schemathesis
           - audit

@@ -1,10 +1,13 @@
 """Every screen, in an empty, a healthy and a failing cluster, and for every role."""
 
+import os
 import re
 
 import pytest
 from harness import until
 
+# axe-core needs minutes for each state, so only `make test-long` checks all three.
+CHECKED_STATES = {"empty", "failing", "healthy"} if os.environ.get("LEASEHOLD_LONG") else {"failing"}
 IPV4, PREFIX = "10.24.4.20", "2001:db8:900::"
 SCREENS = {
     "dashboard": "dashboard",
@@ -66,12 +69,12 @@ def failing(own_cluster):
 
 
 def visit_all(browser, state=None):
-    """Opens each screen, and reports all defects together. With a state, it also runs `Browser.check`."""
+    """Opens each screen, and reports all defects together. In CHECKED_STATES, it also runs `Browser.check`."""
     defects = []
     for name, url in SCREENS.items():
         try:
             browser.open(url)
-            if state:
+            if state in CHECKED_STATES:
                 browser.check(f"{state}-{name}")
             browser.check_errors()
             assert browser.text("h1") not in ("", "Page not found", "Page unavailable")

@@ -360,6 +360,15 @@ pub(crate) const PARTS: &[Part] = &[
         ..LONG
     },
     Part {
+        name: "screens",
+        about: "accessibility and layout of every console screen in three states (CONSOLE_PICTURES)",
+        setup: "export LEASEHOLD_LONG=1",
+        steps: &[Script("screens", "tests/console/run.sh test_screens.py")],
+        packages: &["console", "node"],
+        profile: "dev",
+        ..LONG
+    },
+    Part {
         name: "alerts",
         about: "each alert is triggered by its fault, in a real Prometheus",
         steps: &[Script("alerts", "tests/monitoring/alerts.sh")],
