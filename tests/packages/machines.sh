@@ -16,6 +16,15 @@ for program in systemd-nspawn debootstrap ip nsenter skopeo podman udhcpc openss
 done
 ip netns add "$lab" 2>/dev/null || skip "there are no network namespaces here"
 
+# The control groups of this script, in the hierarchies in which systemd tracks processes.
+cgroups=()
+for mount in $(findmnt -nlo TARGET -t cgroup2); do
+  cgroups+=("$mount$(sed -n 's/^0:://p' /proc/self/cgroup)")
+done
+for mount in $(findmnt -nlo TARGET -t cgroup -O name=systemd); do
+  cgroups+=("$mount$(sed -n 's/.*:name=systemd://p' /proc/self/cgroup)")
+done
+
 finish() {
   status=$?
   for leader in "$work"/*.leader; do
@@ -26,6 +35,7 @@ finish() {
   done
   jobs -p | xargs --no-run-if-empty kill 2>/dev/null || true
   wait
+  for cgroup in "${cgroups[@]}"; do find "$cgroup/$lab" -type d -delete 2>/dev/null || true; done
   ip netns list | grep -o "^$lab[^ ]*" | xargs --no-run-if-empty -n 1 ip netns delete
   if [ $status != 0 ]; then
     tail -n 40 "$work"/*.out >&2 || true
@@ -65,10 +75,19 @@ connect() {
   [ -z "$2" ] || ip -n "$lab-$1" address add "$2" dev eth1
 }
 
+# in_cgroup NAME COMMAND...: replaces this shell with a command in a new control group. Machines that
+# shared one would remove the groups of each other's services, which then fail to start.
+in_cgroup() {
+  for cgroup in "${cgroups[@]}"; do
+    mkdir -p "$cgroup/$lab/$1"
+    echo $BASHPID >"$cgroup/$lab/$1/cgroup.procs"
+  done
+  exec "${@:2}"
+}
 # Starts a machine, and waits until systemd has started it.
 boot() {
   mkdir "$work/$1"
-  systemd-nspawn --quiet --register=no --keep-unit --boot --directory="$tree" --volatile=overlay \
+  in_cgroup "$1" systemd-nspawn --quiet --register=no --keep-unit --boot --directory="$tree" --volatile=overlay \
     --hostname="dhcp-$1" --network-namespace-path="/run/netns/$lab-$1" --capability=CAP_NET_ADMIN \
     --bind-ro="$packages:/packages" --bind="$work/$1:/exchange" </dev/null >"$work/$1.out" 2>&1 &
   local nspawn=$!
