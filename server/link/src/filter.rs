@@ -1,7 +1,8 @@
 //! The programs by which the kernel selects the packets of a packet socket (classic BPF).
 
 use crate::frame6::{self, ALL_AGENTS, ALL_SERVERS};
-use crate::packet_socket::{ETHERTYPE_IPV4, ETHERTYPE_IPV6, Wanted};
+use crate::interfaces::ETHERNET;
+use crate::packet_socket::{ETHERTYPE_IPV4, ETHERTYPE_IPV6, PacketSocket, Wanted};
 use nix::libc;
 use server_wire::{BOOTP_PORT_CLIENT, BOOTP_PORT_SERVER, v6};
 
@@ -24,6 +25,8 @@ const RETURN: u16 = 0x06;
 const PROTOCOL: u32 = 0xffff_f000;
 const PACKET_TYPE: u32 = PROTOCOL + 4;
 const INTERFACE_INDEX: u32 = PROTOCOL + 8;
+/// The ARPHRD type of the interface.
+const INTERFACE_TYPE: u32 = PROTOCOL + 28;
 /// The number and priority of the VLAN. Before Linux 6.2 it stays when the tag is removed.
 const VLAN_TAG: u32 = PROTOCOL + 44;
 /// 0 if the frame has no tag.
@@ -55,14 +58,15 @@ pub(crate) fn filter(index: u32, wanted: Wanted) -> Vec<Instruction> {
         Wanted::Replies => (ETHERTYPE_IPV4, ipv4(wanted, BOOTP_PORT_CLIENT)),
         Wanted::Multicasts6 | Wanted::DhcpTraffic6 => (ETHERTYPE_IPV6, ipv6(wanted)),
     };
-    let mut program = vec![
-        (LOAD_WORD, 0, 0, PROTOCOL),
-        (IS_EQUAL, 0, REFUSE, ethertype.into()),
+    let mut program = vec![(LOAD_WORD, 0, 0, PROTOCOL), (IS_EQUAL, 0, REFUSE, ethertype.into())];
+    program.extend(match index {
+        PacketSocket::ALL_BUT_ETHERNET => {
+            [(LOAD_WORD, 0, 0, INTERFACE_TYPE), (IS_EQUAL, REFUSE, 0, ETHERNET.into())]
+        }
         // Frames of a VLAN on top of this interface also arrive here, with the number of the VLAN's
         // interface.
-        (LOAD_WORD, 0, 0, INTERFACE_INDEX),
-        (IS_EQUAL, 0, REFUSE, index),
-    ];
+        _ => [(LOAD_WORD, 0, 0, INTERFACE_INDEX), (IS_EQUAL, 0, REFUSE, index)],
+    });
     program.extend(tests);
     program.extend([(RETURN, 0, 0, u32::MAX), (RETURN, 0, 0, 0)]);
     with_jumps(program)

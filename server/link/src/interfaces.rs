@@ -3,7 +3,7 @@
 use crate::packet_socket::EthernetAddress;
 use nix::errno::Errno;
 use nix::ifaddrs::{InterfaceAddress, getifaddrs};
-use nix::net::if_::InterfaceFlags;
+use nix::net::if_::{InterfaceFlags, if_nametoindex};
 use nix::sys::socket::sockopt::ReceiveTimeout;
 use nix::sys::socket::{
     AddressFamily, MsgFlags, NetlinkAddr, SockFlag, SockProtocol, SockType, bind, recv, setsockopt,
@@ -19,7 +19,7 @@ use std::time::Duration;
 
 /// ARPHRD_ETHER: Ethernet and everything that looks like it, such as VLANs, bridges, bonds, virtual
 /// pairs and wireless interfaces.
-const ETHERNET: u16 = 1;
+pub(crate) const ETHERNET: u16 = 1;
 /// Multicast groups of rtnetlink (`rtnetlink(7)`): links, IPv4 addresses and IPv6 addresses.
 const LINKS_AND_ADDRESSES: u32 = 0x1 | 0x10 | 0x100;
 /// The octets that are read of a notice. Its content is ignored.
@@ -39,6 +39,8 @@ pub struct Interface {
     pub lacks_carrier: bool,
     /// True if it has Ethernet addresses.
     pub is_ethernet: bool,
+    /// True if it has a single peer and no Ethernet addresses, like PPP and TUN.
+    pub is_point_to_point: bool,
     /// Its Ethernet address.
     pub hardware: EthernetAddress,
     /// Its IPv4 addresses, in the order of the kernel.
@@ -97,7 +99,18 @@ impl LinkAddress {
 /// # Errors
 /// The kernel does not return them.
 pub fn interfaces() -> io::Result<BTreeMap<String, Interface>> {
-    Ok(gather(getifaddrs()?))
+    let mut all = gather(getifaddrs()?);
+    // The list has no index for an interface without a hardware address.
+    for (name, interface) in all.iter_mut().filter(|(_, interface)| interface.index == 0) {
+        match if_nametoindex(name.as_str()) {
+            Ok(index) => interface.index = index,
+            // It was deleted in the meantime.
+            Err(Errno::ENODEV) => {}
+            Err(error) => return Err(error.into()),
+        }
+    }
+    all.retain(|_, interface| interface.index != 0);
+    Ok(all)
 }
 
 /// True if this machine answers for an address that no interface has, because a route of the type
@@ -124,6 +137,7 @@ fn gather(lines: impl Iterator<Item = InterfaceAddress>) -> BTreeMap<String, Int
         let interface = all.entry(name.to_owned()).or_default();
         interface.is_up = line.flags.contains(InterfaceFlags::IFF_UP);
         interface.lacks_carrier = !line.flags.contains(InterfaceFlags::IFF_RUNNING);
+        interface.is_point_to_point = line.flags.contains(InterfaceFlags::IFF_POINTOPOINT);
         let Some(address) = line.address else { continue };
         if let Some(link) = address.as_link_addr() {
             // The kernel numbers interfaces with positive numbers of 32 bits.
@@ -140,6 +154,7 @@ fn gather(lines: impl Iterator<Item = InterfaceAddress>) -> BTreeMap<String, Int
             let prefix_len = mask.map_or(128, |mask| mask.ip().to_bits().leading_ones() as u8);
             interface.addresses6.push(LinkAddress6 { address: ipv6.ip(), prefix_len });
         }
+        interface.is_point_to_point &= !interface.is_ethernet;
     }
     all
 }

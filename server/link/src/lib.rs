@@ -1,4 +1,4 @@
-//! # server-link: packets on an Ethernet link, without the kernel's UDP
+//! # server-link: packets on a link, without the kernel's UDP
 //!
 //! Receives DHCP messages from clients without an address, and sends replies to them. Such a client
 //! sends from 0.0.0.0 and cannot be reached by routes. Only a packet socket on its link can do
@@ -27,5 +27,5 @@ pub use interfaces::{
 pub use listening::{ReservedPort, bind_even_if_absent, listen_even_if_absent};
 pub use neighbours::Neighbours;
 pub use offload::undividing_interface;
-pub use packet_socket::{EthernetAddress, PacketSocket, Wanted};
+pub use packet_socket::{EthernetAddress, PacketSocket, Sender, Wanted};
 pub use queue::{Queue, is_send_buffer_filling};

@@ -3,9 +3,10 @@
 use crate::Queue;
 use crate::filter::filter;
 use crate::frame6::{ALL_AGENTS, ALL_SERVERS};
+use crate::interfaces::ETHERNET;
 use nix::errno::Errno;
 use nix::libc;
-use nix::sys::socket::sockopt::{RcvBuf, RcvBufForce, ReceiveTimeout};
+use nix::sys::socket::sockopt::{RcvBuf, RcvBufForce, ReceiveTimeout, SndBuf, SndBufForce};
 use nix::sys::socket::{LinkAddr, MsgFlags, recv, recvmsg, setsockopt};
 use nix::sys::time::TimeVal;
 use socket2::{Domain, SockAddr, SockAddrStorage, SockFilter, Socket, Type};
@@ -45,7 +46,16 @@ pub enum Wanted {
     DhcpTraffic6,
 }
 
-/// Bound to one interface.
+/// The origin of a received packet.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Sender {
+    /// The index of the interface on which it arrived.
+    pub interface: u32,
+    /// The source address of its frame. `None` unless the interface is Ethernet.
+    pub hardware: Option<EthernetAddress>,
+}
+
+/// Bound to one interface, or shared by [`PacketSocket::ALL_BUT_ETHERNET`].
 #[derive(Debug)]
 pub struct PacketSocket {
     socket: Socket,
@@ -58,6 +68,10 @@ pub struct PacketSocket {
 }
 
 impl PacketSocket {
+    /// In place of an index: all present and future interfaces that are not Ethernet. Such a socket
+    /// joins no multicast group, because a point-to-point link delivers every packet.
+    pub const ALL_BUT_ETHERNET: u32 = 0;
+
     /// Checks that this process may open packet sockets.
     ///
     /// # Errors
@@ -88,14 +102,20 @@ impl PacketSocket {
         if setsockopt(&socket, RcvBufForce, &buffer_len).is_err() {
             setsockopt(&socket, RcvBuf, &buffer_len)?;
         }
+        let is_shared = index == Self::ALL_BUT_ETHERNET;
+        // Packets that are queued on one slow link must leave room for the other links.
+        if is_shared && setsockopt(&socket, SndBufForce, &buffer_len).is_err() {
+            setsockopt(&socket, SndBuf, &buffer_len)?;
+        }
+        let join = |groups| (!is_shared).then(|| join(index, groups)).transpose();
         let timeout = TimeVal::new(0, i64::from(timeout.subsec_micros()));
         setsockopt(&socket, ReceiveTimeout, &timeout)?;
         let (ethertype, _groups) = match wanted {
             Wanted::Broadcasts | Wanted::Replies => (ETHERTYPE_IPV4, None),
             Wanted::DhcpTraffic => (ETHERTYPE_ALL, None),
             // [V-02]
-            Wanted::Multicasts6 => (ETHERTYPE_IPV6, Some(join(index, &[ALL_AGENTS, ALL_SERVERS])?)),
-            Wanted::DhcpTraffic6 => (ETHERTYPE_ALL, Some(join(index, &[ALL_AGENTS])?)),
+            Wanted::Multicasts6 => (ETHERTYPE_IPV6, join(&[ALL_AGENTS, ALL_SERVERS])?),
+            Wanted::DhcpTraffic6 => (ETHERTYPE_ALL, join(&[ALL_AGENTS])?),
         };
         socket.bind(&link_address(index, ethertype, ETHERNET_BROADCAST))?;
         Ok(PacketSocket { socket, _groups, index, was_down: AtomicBool::new(false) })
@@ -136,15 +156,16 @@ impl PacketSocket {
     }
 
     /// Receives like [`PacketSocket::receive`] without waiting, and returns the sender's address
-    /// too.
+    /// too. It is all zeros unless the interface is Ethernet.
     ///
     /// # Errors
     /// `EAGAIN` if there is no packet. Others if the socket fails.
     pub fn receive_from(&self, buffer: &mut [u8]) -> Result<(usize, EthernetAddress), Errno> {
-        self.receive_frame(buffer, false)
+        let (len, sender) = self.receive_frame(buffer, false)?;
+        Ok((len, sender.hardware.unwrap_or_default()))
     }
 
-    /// Receives like [`PacketSocket::receive`], and returns the sender's address too.
+    /// Receives like [`PacketSocket::receive`], and returns the sender too.
     ///
     /// # Errors
     /// `EAGAIN` if there is no packet. Others if the socket fails.
@@ -152,7 +173,7 @@ impl PacketSocket {
         &self,
         buffer: &mut [u8],
         may_wait: bool,
-    ) -> Result<(usize, EthernetAddress), Errno> {
+    ) -> Result<(usize, Sender), Errno> {
         let flags = if may_wait { MsgFlags::empty() } else { MsgFlags::MSG_DONTWAIT };
         let mut parts = [IoSliceMut::new(buffer)];
         let received = recvmsg::<LinkAddr>(
@@ -165,7 +186,11 @@ impl PacketSocket {
             self.was_down.store(true, Ordering::Relaxed);
         }
         let received = received?;
-        let sender = received.address.and_then(|address| address.addr());
+        let sender = received.address.map(|address| Sender {
+            // Interface indexes have 32 bits.
+            interface: address.ifindex() as u32,
+            hardware: address.addr().filter(|_| address.hatype() == ETHERNET),
+        });
         Ok((received.bytes, sender.unwrap_or_default()))
     }
 
@@ -180,9 +205,24 @@ impl PacketSocket {
         to: Option<EthernetAddress>,
         may_wait: bool,
     ) -> io::Result<()> {
+        self.send_on(self.index, packet, to, may_wait)
+    }
+
+    /// Sends like [`PacketSocket::send`] on the interface with this index. A point-to-point
+    /// interface ignores `to`.
+    ///
+    /// # Errors
+    /// Those of [`PacketSocket::send`].
+    pub fn send_on(
+        &self,
+        index: u32,
+        packet: &[u8],
+        to: Option<EthernetAddress>,
+        may_wait: bool,
+    ) -> io::Result<()> {
         let is_ipv6 = packet.first().is_some_and(|first| first >> 4 == 6);
         let ethertype = if is_ipv6 { ETHERTYPE_IPV6 } else { ETHERTYPE_IPV4 };
-        let to = link_address(self.index, ethertype, to.unwrap_or(ETHERNET_BROADCAST));
+        let to = link_address(index, ethertype, to.unwrap_or(ETHERNET_BROADCAST));
         let flags = if may_wait { 0 } else { libc::MSG_DONTWAIT };
         self.socket.send_to_with_flags(packet, &to, flags).map(drop)
     }
@@ -210,8 +250,9 @@ fn link_address(index: u32, ethertype: u16, hardware: EthernetAddress) -> SockAd
     address.sll_ifindex = index as i32;
     address.sll_halen = ETHERNET_LEN;
     address.sll_addr[..hardware.len()].copy_from_slice(&hardware);
-    // An address of 20 octets.
-    let len = size_of::<libc::sockaddr_ll>() as libc::socklen_t;
-    // SAFETY: the family says `sockaddr_ll`, and exactly that was written, with this length.
+    // The kernel requires room for the interface's own address type. That of a tunnel over IPv6 is
+    // longer than `sll_addr`.
+    let len = storage.size_of();
+    // SAFETY: the family says `sockaddr_ll`, which was written. The rest of the storage is zeroed.
     unsafe { SockAddr::new(storage, len) }
 }
