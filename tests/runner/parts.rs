@@ -104,6 +104,7 @@ const CLIENTS: &[Step] = &[
     Script("clusters", "tests/namespaces/clusters.sh"),
     Script("moving6", "tests/namespaces/moving6.sh"),
     Script("pair6", "tests/namespaces/pair6.sh"),
+    Script("point-to-point", "tests/namespaces/point_to_point.sh"),
     Script("downstream", "tests/namespaces/downstream.sh"),
     Script("guard", "tests/namespaces/guard.sh"),
 ];

@@ -52,7 +52,7 @@ pub struct DecisionContext<'a, V> {
     /// It has had no contact with its partner since it started or was paused [AV-I7].
     pub is_unconfirmed: bool,
     /// The message has waited here during a change of the phase. The other servers have decided about
-    /// it meanwhile, perhaps while this one had its bucket.
+    /// it meanwhile, perhaps while this one had its bucket. Also set if no other server receives it.
     pub is_late: bool,
     /// Its clock.
     pub now: Timestamp,

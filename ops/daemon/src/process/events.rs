@@ -436,8 +436,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "interface_not_serving",
         "Not serving clients on this interface. The `reason` field is `absent`, `down`, \
-         `no_carrier`, `not_ethernet`, `no_address`, or an operating system error. Service \
-         resumes automatically when the cause is fixed.",
+         `no_carrier`, `not_ethernet`, `unsupported_pattern`, `no_address`, or an operating \
+         system error. Service resumes automatically when the cause is fixed.",
     ),
     (
         "interface_addresses_changed",

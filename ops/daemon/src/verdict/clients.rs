@@ -214,10 +214,7 @@ fn sockets(name: &str, findings: &Findings) -> Vec<ServiceProblem> {
             format!("{name} is not serving clients on {interface} (`{reason}`)"),
             "Clients on this interface's link are served only if another server is attached to \
              the same link.",
-            format!(
-                "Bring {interface} up, and check that it has a carrier and {address}. No restart \
-                 is needed."
-            ),
+            link_advice(interface, reason, address),
         )
     };
     let links = findings.links.iter().map(|it| link(it, "an IPv4 address"));
@@ -259,4 +256,27 @@ fn sockets(name: &str, findings: &Findings) -> Vec<ServiceProblem> {
         ServiceProblem { reason: Some("send_failed".to_owned()), ..found }
     });
     links.chain(links6).chain(absent).chain(overflow).chain(refused).collect()
+}
+
+/// Returns the next step for an unserved interface. `address` is the kind of address that it needs.
+fn link_advice(interface: &str, reason: &str, address: &str) -> String {
+    match reason {
+        "not_ethernet" => format!(
+            "DHCPv4 requires an Ethernet interface, and DHCPv6 an Ethernet or point-to-point \
+             interface. Remove {interface} from `interfaces`, and restart the service."
+        ),
+        "unsupported_pattern" => "Patterns apply only to DHCPv6 on point-to-point interfaces. \
+             List other interfaces by name in `interfaces`, and restart the service."
+            .to_owned(),
+        "no_address" => {
+            format!("Assign {address} in the clients' subnet to {interface}. No restart is needed.")
+        }
+        "refused" => "The system refused to open a packet socket. See the event \
+             `interface_not_serving` in the log for the cause."
+            .to_owned(),
+        _ => format!(
+            "Bring {interface} up, and check that it has a carrier and {address}. No restart is \
+             needed."
+        ),
+    }
 }

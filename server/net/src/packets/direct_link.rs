@@ -7,7 +7,8 @@
 //!
 //! Interfaces appear, go down and get other addresses while the member runs.
 //! [`DirectLink::update`] opens and closes the packet socket accordingly. An interface that was
-//! deleted and created again has a new index, and needs a new socket.
+//! deleted and created again has a new index, and needs a new socket. All interfaces of a pattern
+//! share one socket and one thread, so a PPP session costs neither.
 //!
 //! Any host on the link can send messages with false addresses. So replies leave on this link only,
 //! to `chaddr` or as a broadcast.
@@ -18,87 +19,40 @@ use crate::metrics::{ThreadCounters, show_interface};
 use crate::packets::family::Family;
 use crate::packets::outbox::{Outbox, OutgoingReply, Recipient};
 use crate::packets::receive::{Buffer, ReceivedDatagram};
+use crate::packets::served_interfaces::{LinkState, Selection, ServedInterfaces, is_pattern};
 use crate::targets;
 use nix::errno::Errno;
 use parking_lot::{Mutex, RwLock};
-use server_link::{Interface, PacketSocket, Queue, Wanted};
+use server_link::{PacketSocket, Queue, Wanted};
 use server_rules::DropReason;
 use server_wire::DecodeReason;
+use std::cell::LazyCell;
 use std::io;
 use std::sync::Arc;
 use std::thread;
 use std::time::Instant;
 
-/// A configured interface.
+/// A configured interface, or pattern of interfaces.
 #[derive(Debug)]
 pub(crate) struct DirectLink<F: Family> {
     name: String,
     pub(crate) trusts_option_82: bool,
     open: RwLock<Option<Arc<OpenLink<F>>>>,
-    /// The last logged state.
-    state: Mutex<LinkState>,
+    /// The last logged state, and the interface that it describes.
+    state: Mutex<(String, LinkState)>,
 }
 
-/// The socket and the addresses of an interface whose clients are served.
+/// The socket and the interfaces of a link whose clients are served.
 #[derive(Debug)]
 struct OpenLink<F: Family> {
     socket: Arc<PacketSocket>,
-    /// Never empty.
-    addresses: Arc<[F::LinkAddress]>,
-}
-
-/// States whether the clients of an interface are served, or why not.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum LinkState {
-    /// The interface was not checked yet.
-    Unknown,
-    /// The clients are served.
-    Serving,
-    /// There is no interface of this name.
-    Absent,
-    /// The interface is not up.
-    Down,
-    /// The interface has no carrier. Its socket stays open.
-    NoCarrier,
-    /// The interface is not Ethernet.
-    NotEthernet,
-    /// The interface has no address of this family, so the subnet is unknown.
-    NoAddress,
-    /// The system refused to open a packet socket.
-    Refused(io::ErrorKind),
-}
-
-impl LinkState {
-    fn from_interface<F: Family>(found: Option<&Interface>) -> LinkState {
-        match found {
-            None => LinkState::Absent,
-            Some(interface) if !interface.is_ethernet => LinkState::NotEthernet,
-            Some(interface) if !interface.is_up => LinkState::Down,
-            Some(interface) if F::addresses_of(interface).is_empty() => LinkState::NoAddress,
-            Some(interface) if interface.lacks_carrier => LinkState::NoCarrier,
-            Some(_) => LinkState::Serving,
-        }
-    }
-
-    /// Returns the value of `reason` in events.
-    fn as_str(self) -> &'static str {
-        match self {
-            LinkState::Unknown => "unknown",
-            LinkState::Serving => "serving",
-            LinkState::Absent => "absent",
-            LinkState::Down => "down",
-            LinkState::NoCarrier => "no_carrier",
-            LinkState::NotEthernet => "not_ethernet",
-            LinkState::NoAddress => "no_address",
-            LinkState::Refused(_) => "refused",
-        }
-    }
+    served: Arc<ServedInterfaces<F>>,
 }
 
 impl<F: Family> DirectLink<F> {
     /// The clients are served after the first [`DirectLink::update`].
     pub(crate) fn new(name: String, trusts_option_82: bool) -> DirectLink<F> {
-        let state = Mutex::new(LinkState::Unknown);
+        let state = Mutex::new((name.clone(), LinkState::Unknown));
         DirectLink { name, trusts_option_82, open: RwLock::new(None), state }
     }
 
@@ -106,76 +60,72 @@ impl<F: Family> DirectLink<F> {
         &self.name
     }
 
-    /// Returns the addresses of the interface. `None` if its clients are not served.
+    /// Returns the addresses of a named interface. `None` if its clients are not served.
     pub(crate) fn addresses(&self) -> Option<Arc<[F::LinkAddress]>> {
-        Some(Arc::clone(&self.open.read().as_ref()?.addresses))
+        self.open.read().as_ref()?.served.addresses.values().next().cloned()
+    }
+
+    pub(crate) fn interfaces(&self) -> Arc<ServedInterfaces<F>> {
+        self.open.read().as_ref().map(|open| Arc::clone(&open.served)).unwrap_or_default()
     }
 
     pub(crate) fn queue(&self) -> Queue {
         self.open.read().as_ref().map(|open| open.socket.queue()).unwrap_or_default()
     }
 
-    /// Returns its name and the reason, if its clients are not served.
+    /// Returns the name of an interface whose clients are not served, and the reason.
     pub(crate) fn fault(&self) -> Option<(String, &'static str)> {
-        let state = *self.state.lock();
-        (state != LinkState::Serving).then(|| (self.name.clone(), state.as_str()))
+        let (name, state) = &*self.state.lock();
+        (*state != LinkState::Serving).then(|| (name.clone(), state.as_str()))
     }
 
-    /// Opens or closes the socket and updates the addresses, according to the kernel's data about
-    /// the interface. Returns the new state.
-    pub(crate) fn update(&self, found: Option<&Interface>) -> LinkState {
-        let mut state = LinkState::from_interface::<F>(found);
-        match found {
-            Some(interface) if matches!(state, LinkState::Serving | LinkState::NoCarrier) => {
-                if let Err(error) = self.open_or_update(interface) {
-                    state = LinkState::Refused(error.kind());
-                    *self.open.write() = None;
-                }
-            }
-            _ => *self.open.write() = None,
+    /// Opens or closes the socket and updates the addresses.
+    pub(crate) fn update(&self, selection: Selection<'_, F>) {
+        let Selection { socket, served, mut name, mut state } = selection;
+        let open = socket.map(|index| self.reopen(index, served)).transpose();
+        if let Err(error) = &open {
+            (name, state) = (&self.name, LinkState::Refused(error.kind()));
         }
-        self.log_change(state, found);
-        state
+        *self.open.write() = open.ok().flatten().map(Arc::new);
+        self.log_change(name, state);
     }
 
-    fn open_or_update(&self, interface: &Interface) -> io::Result<()> {
-        let (known, addresses) = (self.open.read().clone(), F::addresses_of(interface).into());
+    /// Keeps the present socket if it still serves this index.
+    fn reopen(&self, index: u32, served: ServedInterfaces<F>) -> io::Result<OpenLink<F>> {
+        let known = self.open.read().clone();
         let socket = match known {
-            Some(open) if open.socket.serves(interface.index) => {
-                if open.addresses == addresses {
-                    return Ok(());
+            Some(open) if open.socket.serves(index) => {
+                if !is_pattern(&self.name) && open.served.addresses != served.addresses {
+                    tracing::info!(
+                        target: targets::DIRECT_LINK,
+                        event = "interface_addresses_changed",
+                        interface = self.name
+                    );
                 }
-                tracing::info!(
-                    target: targets::DIRECT_LINK,
-                    event = "interface_addresses_changed",
-                    interface = self.name
-                );
                 Arc::clone(&open.socket)
             }
-            _ => Arc::new(PacketSocket::open(
-                interface.index,
-                F::WANTED,
-                SOCKET_BUFFER_LEN,
-                STOP_CHECK_EVERY,
-            )?),
+            _ => {
+                Arc::new(PacketSocket::open(index, F::WANTED, SOCKET_BUFFER_LEN, STOP_CHECK_EVERY)?)
+            }
         };
-        *self.open.write() = Some(Arc::new(OpenLink { socket, addresses }));
-        Ok(())
+        Ok(OpenLink { socket, served: Arc::new(served) })
     }
 
-    fn log_change(&self, state: LinkState, found: Option<&Interface>) {
-        let before = std::mem::replace(&mut *self.state.lock(), state);
+    fn log_change(&self, name: &str, state: LinkState) {
+        let (_, before) = std::mem::replace(&mut *self.state.lock(), (name.to_owned(), state));
         if before == state {
             return;
         }
         show_interface::<F>(&self.name, state == LinkState::Serving);
-        match (state, found) {
-            (LinkState::Serving, Some(interface)) => tracing::info!(
+        let served = self.interfaces();
+        let named = served.addresses.first_key_value().filter(|_| !is_pattern(name));
+        match state {
+            LinkState::Serving => tracing::info!(
                 target: targets::DIRECT_LINK,
                 event = "interface_serving",
-                interface = self.name,
-                index = interface.index,
-                address = %F::ip_of(F::addresses_of(interface)[0]),
+                interface = name,
+                index = named.map(|(index, _)| *index),
+                address = named.map(|(_, own)| tracing::field::display(F::ip_of(own[0]))),
             ),
             _ => {
                 let cause = match state {
@@ -186,7 +136,7 @@ impl<F: Family> DirectLink<F> {
                 tracing::warn!(
                     target: targets::DIRECT_LINK,
                     event = "interface_not_serving",
-                    interface = self.name,
+                    interface = name,
                     family = (F::WANTED == Wanted::Multicasts6).then_some("ipv6"),
                     reason,
                     cause
@@ -208,8 +158,12 @@ impl<F: Family> DirectLink<F> {
             thread::sleep(STOP_CHECK_EVERY);
             return;
         };
+        // Read after the wait, during which an interface may have appeared.
+        let served = LazyCell::new(|| self.interfaces());
         for (number, buffer) in buffers.iter_mut().enumerate() {
             match open.socket.receive_frame(buffer, number == 0) {
+                // A pattern's socket also receives from interfaces that do not match it.
+                Ok((_, sender)) if !served.addresses.contains_key(&sender.interface) => {}
                 Ok((len, _)) if len > buffer.len() => {
                     counters.dropped(DropReason::Undecodable(DecodeReason::TooLong));
                 }
@@ -217,13 +171,13 @@ impl<F: Family> DirectLink<F> {
                     Some(datagram) => {
                         let start = datagram.octets.as_ptr().addr() - buffer.as_ptr().addr();
                         let octets = start..start + datagram.octets.len();
-                        let source = datagram.source;
+                        let source = F::with_scope(datagram.source, sender.interface);
                         received.push(ReceivedDatagram {
                             buffer: number,
                             octets,
                             source,
                             local: None,
-                            hardware: Some(sender),
+                            hardware: sender.hardware,
                         });
                     }
                     None => counters.dropped(DropReason::DamagedFrame),
@@ -255,16 +209,16 @@ impl<F: Family> DirectLink<F> {
         may_wait: bool,
     ) -> bool {
         let open = self.open.read().clone();
-        let Some(open) = open else {
+        let Recipient { to, hardware } = reply.to;
+        let path = open.as_ref().and_then(|open| Some((&open.socket, open.served.towards(to)?)));
+        let Some((socket, (index, own))) = path else {
             counters.dropped(DropReason::NoPath);
             return true;
         };
-        let Recipient { to, hardware } = reply.to;
         let mut packet = Vec::new();
-        let written =
-            F::write_frame(&mut packet, &open.addresses, to, &outbox.octets[reply.octets.clone()]);
+        let written = F::write_frame(&mut packet, own, to, &outbox.octets[reply.octets.clone()]);
         let sent = match written {
-            true => open.socket.send(&packet, hardware, may_wait),
+            true => socket.send_on(index, &packet, hardware, may_wait),
             false => Err(io::ErrorKind::InvalidInput.into()),
         };
         match sent {
@@ -295,35 +249,13 @@ impl<F: Family> DirectLink<F> {
 mod tests {
     use super::*;
     use crate::v4::Dhcp4;
-    use server_link::LinkAddress;
     use std::net::Ipv4Addr;
-
-    #[test]
-    fn an_interface_is_served_if_it_is_up_and_has_an_address() {
-        let check = |change: fn(&mut Interface), expected| {
-            let address = LinkAddress { address: Ipv4Addr::LOCALHOST, mask: Ipv4Addr::UNSPECIFIED };
-            let mut interface = Interface {
-                index: 7,
-                is_up: true,
-                is_ethernet: true,
-                addresses: vec![address],
-                ..Interface::default()
-            };
-            change(&mut interface);
-            assert_eq!(LinkState::from_interface::<Dhcp4>(Some(&interface)), expected);
-        };
-        check(|_| {}, LinkState::Serving);
-        check(|interface| interface.is_up = false, LinkState::Down);
-        check(|interface| interface.lacks_carrier = true, LinkState::NoCarrier);
-        check(|interface| interface.is_ethernet = false, LinkState::NotEthernet);
-        check(|interface| interface.addresses.clear(), LinkState::NoAddress);
-        assert_eq!(LinkState::from_interface::<Dhcp4>(None), LinkState::Absent);
-    }
 
     #[test]
     fn a_link_that_is_not_served_has_no_addresses_and_sends_nothing() {
         let link = DirectLink::<Dhcp4>::new("nowhere0".to_owned(), false);
-        assert_eq!(link.update(None), LinkState::Absent);
+        link.update(Selection::of(link.name(), &[], &[].into()));
+        assert_eq!(link.fault(), Some(("nowhere0".to_owned(), "absent")));
         assert!(link.addresses().is_none() && !link.has_beside(Ipv4Addr::LOCALHOST));
     }
 }

@@ -40,6 +40,8 @@ pub(crate) trait Family: Copy + Debug + Default + Send + Sync + 'static {
     const NAME: &str;
     /// The packets that a direct link receives.
     const WANTED: Wanted;
+    /// True if it serves point-to-point links, and so patterns of interface names.
+    const SERVES_POINT_TO_POINT: bool;
     const METRICS: FamilyMetrics;
 
     fn type_label(message_type: Self::MessageType) -> &'static str;
@@ -51,6 +53,16 @@ pub(crate) trait Family: Copy + Debug + Default + Send + Sync + 'static {
     fn neighbours() -> io::Result<Neighbours>;
 
     fn ip_of(address: Self::LinkAddress) -> IpAddr;
+
+    /// Records in a sender's address the index of its interface, if the family has a field for it.
+    fn with_scope(address: Self::Address, _interface: u32) -> Self::Address {
+        address
+    }
+
+    /// Returns the index that [`Family::with_scope`] has recorded.
+    fn scope_of(_address: Self::Address) -> Option<u32> {
+        None
+    }
 
     /// Returns the datagram in a packet of a direct link.
     fn read_frame(packet: &[u8]) -> Option<UdpDatagram<'_, Self::Address>>;

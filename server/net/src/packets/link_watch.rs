@@ -3,11 +3,14 @@
 use crate::backend::LeaseBackend;
 use crate::limits::INTERFACES_CHECK_EVERY;
 use crate::packets::direct_link::DirectLink;
+use crate::packets::family::Family;
+use crate::packets::served_interfaces::{Selection, is_pattern};
 use crate::packets::service::Service;
 use crate::packets::threads::AllSockets;
 use crate::targets;
 use replication_member::Observation;
-use server_link::{InterfaceChanges, interfaces};
+use server_link::{Interface, InterfaceChanges, interfaces};
+use std::collections::BTreeMap;
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
@@ -18,13 +21,22 @@ use std::time::Instant;
 /// The interfaces cannot be read.
 pub(crate) fn update_links(sockets: &AllSockets) -> io::Result<()> {
     let all = interfaces()?;
-    for link in &sockets.v4.links {
-        link.update(all.get(link.name()));
-    }
-    for link in &sockets.v6.links {
-        link.update(all.get(link.name()));
-    }
+    update_family(&sockets.v4.links, &all);
+    update_family(&sockets.v6.links, &all);
     Ok(())
+}
+
+fn update_family<F: Family>(links: &[DirectLink<F>], all: &BTreeMap<String, Interface>) {
+    let entries: Vec<&str> = links.iter().map(DirectLink::name).collect();
+    for link in links {
+        link.update(Selection::of(link.name(), &entries, all));
+    }
+}
+
+// [AV-Q7] Patterns do not count, because no other server can take over their clients.
+fn are_all_lost<F: Family>(links: &[DirectLink<F>]) -> bool {
+    let mut named = links.iter().filter(|link| !is_pattern(link.name())).peekable();
+    named.peek().is_some() && named.all(|link| link.fault().is_some())
 }
 
 /// Updates the links after each change that the kernel reports, and every
@@ -42,9 +54,7 @@ pub(crate) fn watch(
         let (links, links6) = (&sockets.v4.links, &sockets.v6.links);
         let unserved: Vec<_> = links.iter().filter_map(DirectLink::fault).collect();
         let unserved6: Vec<_> = links6.iter().filter_map(DirectLink::fault).collect();
-        // [AV-Q7]
-        let counts = [(unserved.len(), links.len()), (unserved6.len(), links6.len())];
-        let is_deaf = counts.iter().any(|(lost, all)| *lost > 0 && lost == all);
+        let is_deaf = are_all_lost(links) || are_all_lost(links6);
         service.health.set_unserved_links(unserved, unserved6);
         if std::mem::replace(&mut was_deaf, is_deaf) != is_deaf {
             service.backend.observe(Observation::Deaf(is_deaf));

@@ -16,6 +16,7 @@ pub(crate) mod receive;
 pub(crate) mod second_decision;
 mod send;
 mod send_buffer;
+pub(crate) mod served_interfaces;
 pub(crate) mod service;
 pub(crate) mod sockets;
 pub(crate) mod threads;

@@ -33,6 +33,8 @@ impl Family for Dhcp4 {
 
     const NAME: &str = "dhcp";
     const WANTED: Wanted = Wanted::Broadcasts;
+    /// The link protocol assigns the IPv4 address of a peer, as IPCP does for PPP (RFC 1332).
+    const SERVES_POINT_TO_POINT: bool = false;
     const METRICS: FamilyMetrics = FamilyMetrics::DHCP4;
 
     fn type_label(message_type: Option<MessageType>) -> &'static str {

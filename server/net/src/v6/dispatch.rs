@@ -48,7 +48,9 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
     counters: &mut ThreadCounters<Dhcp6>,
 ) {
     let at_millis = service.recent6.now_millis();
-    (output.standing, ()) = with_batch_context(service, output.is_late, |context, offers| {
+    // [AV-Q7] No other server receives the messages of a point-to-point link.
+    let ignores_buckets = output.is_late || received_on.is_point_to_point();
+    (output.standing, ()) = with_batch_context(service, ignores_buckets, |context, offers| {
         let mut batch =
             Batch { service, received_on, offers, output, counters, at_millis, last_relay: None };
         for datagram in datagrams {

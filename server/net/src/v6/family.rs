@@ -34,6 +34,7 @@ impl Family for Dhcp6 {
 
     const NAME: &str = "dhcp6";
     const WANTED: Wanted = Wanted::Multicasts6;
+    const SERVES_POINT_TO_POINT: bool = true;
     const METRICS: FamilyMetrics = FamilyMetrics::DHCP6;
 
     fn type_label(label: &'static str) -> &'static str {
@@ -53,6 +54,15 @@ impl Family for Dhcp6 {
 
     fn ip_of(own: Ipv6Addr) -> IpAddr {
         own.into()
+    }
+
+    fn with_scope(mut address: SocketAddrV6, interface: u32) -> SocketAddrV6 {
+        address.set_scope_id(interface);
+        address
+    }
+
+    fn scope_of(address: SocketAddrV6) -> Option<u32> {
+        Some(address.scope_id())
     }
 
     fn read_frame(packet: &[u8]) -> Option<UdpDatagram<'_, SocketAddrV6>> {

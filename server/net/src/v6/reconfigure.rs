@@ -3,6 +3,7 @@
 use crate::backend::LeaseBackend;
 use crate::limits::{RECONFIGURES_PER_ROUND, STOP_CHECK_EVERY};
 use crate::metrics::ThreadCounters;
+use crate::packets::direct_link::DirectLink;
 use crate::packets::outbox::{Datagram, Outbox};
 use crate::packets::receive::Dispatcher;
 use crate::packets::service::with_context;
@@ -12,6 +13,7 @@ use replication_ledger::LeaseKey;
 use server_rules::v6::{NoReconfigure, Reconfigure};
 use server_wire::v6::{MessageType, Packet};
 use std::fmt;
+use std::net::Ipv6Addr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
@@ -87,20 +89,38 @@ fn route<P: LeaseBackend>(
     message: &Reconfigure,
     attempt: u32,
 ) -> Option<(SocketId, ReplyRoute<Dhcp6>)> {
-    let Reconfigure { octets, sender, hardware, link } = message;
+    let Reconfigure { octets, hardware, link, .. } = message;
+    let mut sender = message.sender;
     let packet = Packet::decode(octets).ok()?;
     let is_direct = packet.layers.is_empty();
     let socket_id = if is_direct || sender.ip().is_unicast_link_local() {
-        SocketId::Link(sockets.links.iter().position(|own| {
-            let addresses = own.addresses().unwrap_or_default();
-            addresses.iter().any(|address| link.iter().any(|subnet| subnet.contains(*address)))
-        })?)
+        let is_on_link = |address| link.iter().any(|subnet| subnet.contains(address));
+        let (position, index) = interface_with(&sockets.links, is_on_link)?;
+        sender.set_scope_id(index);
+        SocketId::Link(position)
     } else {
         // The lease does not say which of our addresses the relay agent accepts, so each has its turn.
         SocketId::Udp((attempt as usize).checked_rem(sockets.udp.len())?)
     };
     let hardware = hardware.octets().try_into().ok().filter(|_| is_direct);
     let local = service.relay_targets.get(*sender.ip());
-    let last = Datagram { octets, source: *sender, local, hardware, passes: 0 };
+    let last = Datagram { octets, source: sender, local, hardware, passes: 0 };
     Some((socket_id, sockets.received_on(socket_id).route(&last, &packet)))
+}
+
+/// Returns the position of the direct link and the index of the interface that has such an address.
+/// A lease does not record its interface, so point-to-point links that share a subnet yield `None`:
+/// the message could reach another subscriber.
+fn interface_with(
+    links: &[DirectLink<Dhcp6>],
+    is_on_link: impl Fn(Ipv6Addr) -> bool,
+) -> Option<(usize, u32)> {
+    let mut found = Vec::new();
+    for (position, served) in links.iter().map(DirectLink::interfaces).enumerate() {
+        let on_link =
+            served.addresses.iter().filter(|(_, own)| own.iter().copied().any(&is_on_link));
+        found.extend(on_link.map(|(index, _)| (position, *index, served.are_point_to_point)));
+    }
+    let &(position, index, is_point_to_point) = found.first()?;
+    (!is_point_to_point || found.len() == 1).then_some((position, index))
 }

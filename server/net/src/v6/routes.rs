@@ -1,12 +1,12 @@
 //! The socket on which a DHCPv6 message has arrived, and the way of its reply.
 
 use crate::packets::outbox::{Datagram, Recipient};
+use crate::packets::served_interfaces::ServedInterfaces;
 use crate::packets::sockets::{ReplyRoute, SocketId, Sockets};
 use crate::v6::Dhcp6;
 use replication_ledger::HardwareAddress;
 use server_rules::v6::Arrival;
 use server_wire::v6::{MessageType, PORT_CLIENT, PORT_SERVER, Packet};
-use std::net::Ipv6Addr;
 use std::sync::Arc;
 
 /// The hardware type of Ethernet (RFC 826).
@@ -17,22 +17,24 @@ pub(crate) enum ReceivedOn {
     /// A UDP socket with this port. Only tests and demonstrations use another one than 547, and
     /// their relay agents have the same.
     Udp(u16),
-    /// The direct link with this position, and the addresses of its interface.
-    Link(usize, Arc<[Ipv6Addr]>),
+    /// The direct link with this position, and its interfaces.
+    Link(usize, Arc<ServedInterfaces<Dhcp6>>),
 }
 
 impl Sockets<Dhcp6> {
     pub(crate) fn received_on(&self, socket_id: SocketId) -> ReceivedOn {
         match socket_id {
             SocketId::Udp(number) => ReceivedOn::Udp(self.udp[number].local.port()),
-            SocketId::Link(link) => {
-                ReceivedOn::Link(link, self.links[link].addresses().unwrap_or_default())
-            }
+            SocketId::Link(link) => ReceivedOn::Link(link, self.links[link].interfaces()),
         }
     }
 }
 
 impl ReceivedOn {
+    pub(crate) fn is_point_to_point(&self) -> bool {
+        matches!(self, ReceivedOn::Link(_, interfaces) if interfaces.are_point_to_point)
+    }
+
     /// Returns the origin of a datagram, for `server-rules`.
     pub(crate) fn arrival(&self, datagram: &Datagram<'_, Dhcp6>) -> Arrival<'_> {
         Arrival {
@@ -40,7 +42,9 @@ impl ReceivedOn {
             source_port: datagram.source.port(),
             link: match self {
                 ReceivedOn::Udp(_) => None,
-                ReceivedOn::Link(_, addresses) => Some(addresses),
+                ReceivedOn::Link(_, interfaces) => {
+                    Some(interfaces.towards(datagram.source).map_or(&[][..], |(_, own)| own))
+                }
             },
             frame_source: datagram.hardware.map(|octets| HardwareAddress::new(ETHERNET, &octets)),
         }
