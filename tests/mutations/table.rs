@@ -862,7 +862,7 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
     Mutation {
         name: "NewerLeaseIsLeft",
         breaks: "AV-W2: a late renewal of the old address ends the new lease",
-        file: "server/rules/src/allocation/left_address.rs",
+        file: "server/rules/src/v4/allocation/left_address.rs",
         text: "old.cltt < renewed.state_since",
         by: "old.address != renewed.address",
         noticed: Noticed::Test(&["--package", "server-rules", "no_newer_lease_ends"]),
@@ -890,7 +890,7 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
     Mutation {
         name: "ResumedWithoutProbe",
         breaks: "AV-W5: after a resumption, addresses are offered without a probe",
-        file: "server/rules/src/allocation/probe.rs",
+        file: "server/rules/src/v4/allocation/probe.rs",
         text: "context.globals().resumed_now().is_some()",
         by: "false",
         noticed: Noticed::Test(&["--package", "server-rules", "new_clients_get_probed"]),

@@ -1,10 +1,10 @@
 //! Everything beside the message that a decision depends on.
 
-use crate::allocation::admission::DefaultLimit;
-use crate::allocation::left_address::LeftAddress;
+use crate::allocation::quota::DefaultLimit;
 use crate::network_index::NetworkIndex;
 use crate::policy::classes::ClassSet;
 use crate::revocation::Revocation;
+use crate::v4::allocation::left_address::LeftAddress;
 use replication_ledger::{
     Globals, LedgerView, MemberId, Ownership, Prefix, Prefix6, Settings, Subnet, Subnet6,
     Timestamp, VpnAddress, VpnNumber,

@@ -1,7 +1,7 @@
 //! The decision about a message.
 
-use crate::allocation::probe::Probe;
 use crate::leasequery::AnswerPlan;
+use crate::v4::allocation::probe::Probe;
 use crate::v4::answer::PendingReply;
 use crate::v4::reply::ReplyPlan;
 use crate::v4::reply::lease_ack::LeaseAck;

@@ -43,12 +43,9 @@ mod fixture;
 #[cfg(any(test, fuzzing))]
 pub mod fuzz;
 
-pub use allocation::admission::DefaultLimit;
 pub use allocation::doubts::Doubts;
-pub use allocation::infrastructure::routers;
-pub use allocation::left_address::LeftAddress;
 pub use allocation::offers::{OfferLimits, Offers};
-pub use allocation::probe::{Probe, quarantine};
+pub use allocation::quota::DefaultLimit;
 pub use context::{Arrival, DecisionContext, Findings, MemberFacts};
 pub use intent::Intent;
 pub use network_index::NetworkIndex;
@@ -58,6 +55,9 @@ pub use policy::granted_times::GrantedTimes;
 pub use policy::hosts::host_of_lease;
 pub use policy::names::RESERVED_LABELS;
 pub use revocation::Revocation;
+pub use v4::allocation::infrastructure::routers;
+pub use v4::allocation::left_address::LeftAddress;
+pub use v4::allocation::probe::{Probe, quarantine};
 pub use v4::answer::{Answer, PendingReply, RequestState, answer};
 pub use v4::messages::{Repeated, decide, repeat};
 pub use v4::origin::check_relay;

@@ -4,7 +4,7 @@
 //! The index has positions in `Settings::subnets` and `Subnet::reservations`, and no references. So
 //! it can be stored beside the view. It is valid only for the revision from which it was built.
 
-use crate::allocation::infrastructure::routers_in_pools;
+use crate::v4::allocation::infrastructure::routers_in_pools;
 use crate::v4::identity;
 use crate::v4::parsed_message::RelayOptions;
 use crate::v4::request::Request;

@@ -1,15 +1,12 @@
-//! Address allocation: admission, the choice of an address, probes and offers.
+//! The allocation policy that both families share: offers, limits, quarantine and the search for free
+//! leases. Code that reads a message is in `v4/allocation/` and `v6/allocation/`.
 
-pub(crate) mod admission;
-pub(crate) mod adoption;
-pub(crate) mod allocator;
+pub(crate) mod contested;
 pub(crate) mod doubts;
 pub(crate) mod free_search;
-pub(crate) mod infrastructure;
 mod least_used;
-pub(crate) mod left_address;
 pub(crate) mod no_address;
 pub(crate) mod offers;
 mod pool_order;
-pub(crate) mod probe;
 pub(crate) mod quarantine;
+pub(crate) mod quota;

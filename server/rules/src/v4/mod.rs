@@ -1,5 +1,6 @@
 //! DHCPv4: from the request of a client to its reply.
 
+pub(crate) mod allocation;
 pub(crate) mod answer;
 pub(crate) mod identity;
 pub(crate) mod messages;

@@ -4,7 +4,7 @@
 
 use super::allocation::Choice;
 use super::request::Request;
-use crate::allocation::adoption::uncontested;
+use crate::allocation::contested::uncontested;
 use crate::context::DecisionContext;
 use replication_ledger::{
     ClientKey, Conditional6, LedgerView, LifetimeOverrides, Lifetimes, OptionValue6, Sending,

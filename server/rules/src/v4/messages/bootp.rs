@@ -5,13 +5,13 @@
 //! is sent. A member without a quorum only confirms an existing one, through its journal.
 
 use super::{Decided, Grant, promise, server_identifier};
-use crate::allocation::allocator::{self, Choice};
 use crate::allocation::offers::{CircuitKey, Offers};
-use crate::allocation::{admission, no_address, probe};
 use crate::context::DecisionContext;
 use crate::intent::Intent;
 use crate::policy::granted_times::INFINITE_SECONDS;
 use crate::policy::parameters::Parameters;
+use crate::v4::allocation::allocator::{self, Choice};
+use crate::v4::allocation::{admission, no_address, probe};
 use crate::v4::answer::RequestState;
 use crate::v4::reply::ReplyPlan;
 use crate::v4::request::Request;

@@ -1,13 +1,13 @@
 //! DHCPDISCOVER (RFC 2131 section 4.3.1).
 
 use super::{Decided, Grant, limited, promise, server_identifier};
-use crate::allocation::allocator::{self, Choice};
 use crate::allocation::offers::{CircuitKey, Offers};
-use crate::allocation::{admission, no_address, probe};
 use crate::context::DecisionContext;
 use crate::intent::Intent;
 use crate::policy::granted_times::{GrantedTimes, granted, granted_again};
 use crate::policy::parameters::Parameters;
+use crate::v4::allocation::allocator::{self, Choice};
+use crate::v4::allocation::{admission, no_address, probe};
 use crate::v4::answer::RequestState;
 use crate::v4::reply::ReplyPlan;
 use crate::v4::reply::options::prevents_auto_configuration;

@@ -12,7 +12,7 @@ mod request;
 pub(crate) use decline::quarantine_seconds;
 pub use repeat::{Repeated, repeat};
 
-use crate::allocation::adoption::uncontested;
+use crate::allocation::contested::uncontested;
 use crate::allocation::offers::Offers;
 use crate::context::{Arrival, DecisionContext};
 use crate::intent::Intent;

@@ -14,17 +14,17 @@
 //!   unknown. It gets no reply, instead of a DHCPNAK.
 
 use super::{Decided, Grant, promise, server_identifier};
-use crate::allocation::adoption::{self, Adoption};
-use crate::allocation::allocator::{self, Choice};
-use crate::allocation::left_address::LeftAddress;
 use crate::allocation::offers::{CircuitKey, Offers};
-use crate::allocation::{admission, infrastructure};
 use crate::context::DecisionContext;
 use crate::intent::Intent;
 use crate::policy::granted_times::{granted, granted_again};
 use crate::policy::parameters::Parameters;
 use crate::records::recent;
 use crate::revocation::Revocation;
+use crate::v4::allocation::adoption::{self, Adoption};
+use crate::v4::allocation::allocator::{self, Choice};
+use crate::v4::allocation::left_address::LeftAddress;
+use crate::v4::allocation::{admission, infrastructure};
 use crate::v4::answer::RequestState;
 use crate::v4::parsed_message::RelayOptions;
 use crate::v4::reply::ReplyPlan;

@@ -2,8 +2,8 @@
 
 use super::pools::{pools, pools_len};
 use super::search::{Choice, Search};
-use crate::allocation::admission::{DefaultLimit, has};
 use crate::allocation::offers::{CircuitKey, Offers};
+use crate::allocation::quota::{DefaultLimit, has};
 use crate::limits::{ADDRESSES_PER_LINE_MAX, OFFERS_PER_CIRCUIT_MAX, PREFIXES_PER_LINE};
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{BindingState, Class, IaType, LedgerView, Line, VpnNumber};

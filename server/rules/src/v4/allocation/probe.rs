@@ -25,10 +25,10 @@
 //!
 //! [`Intent::Probe`]: crate::Intent::Probe
 
-use crate::allocation::allocator::Choice;
 use crate::allocation::offers::{CircuitKey, Offers, ProbeState};
 use crate::context::DecisionContext;
 use crate::limits::{DEMANDED_PROBE_MILLIS, UNCONFIRMED_PROBE_MILLIS};
+use crate::v4::allocation::allocator::Choice;
 use crate::v4::messages::quarantine_seconds;
 use crate::v4::request::Request;
 use crate::why::drop_reason::DropReason;

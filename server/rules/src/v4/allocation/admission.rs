@@ -1,13 +1,14 @@
 //! Checks whether a client may have an address at all, by the settings of the operator.
 
-use crate::allocation::allocator::Choice;
 use crate::allocation::offers::{CircuitKey, Offers};
+use crate::allocation::quota::{DefaultLimit, has};
 use crate::context::DecisionContext;
 use crate::limits::{
     ADDRESSES_PER_LINE_MAX, ADDRESSES_PER_LINE_MIN, ADDRESSES_PER_MAC_WITH_ROOM,
     OFFERS_PER_CIRCUIT_MAX, SAME_HARDWARE_MAX,
 };
 use crate::records::recent;
+use crate::v4::allocation::allocator::Choice;
 use crate::v4::parsed_message::RelayOptions;
 use crate::v4::request::Request;
 use crate::v4::subnet_selection::{self, Link};
@@ -16,39 +17,6 @@ use replication_ledger::{
     Binding, BindingState, BootpService, Class, ClientKey, LedgerView, Line, Subnet, VpnAddress,
 };
 use replication_member::Mode;
-
-/// A limit on addresses that applies although the operator has not set it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DefaultLimit {
-    /// The limit for one hardware address.
-    Hardware,
-    /// The limit for a line with a circuit-id and a remote-id.
-    Circuit,
-    /// The limit for a line with only a remote-id.
-    RemoteId,
-    /// The limit for the IPv6 addresses of a line.
-    AddressesPerLine,
-    /// The limit for the delegated prefixes of a line.
-    PrefixesPerLine,
-}
-
-impl DefaultLimit {
-    /// Those of DHCPv4, for metrics.
-    pub const ALL: [DefaultLimit; 3] = [Self::Hardware, Self::Circuit, Self::RemoteId];
-    /// Those of DHCPv6.
-    pub const ALL6: [DefaultLimit; 2] = [Self::AddressesPerLine, Self::PrefixesPerLine];
-
-    /// Returns the key of `[clients]` or `[clients6]` that replaces the limit.
-    pub fn key(self) -> &'static str {
-        match self {
-            DefaultLimit::Hardware => "addresses_per_mac",
-            DefaultLimit::Circuit => "addresses_per_circuit_id",
-            DefaultLimit::RemoteId => "addresses_per_remote_id",
-            DefaultLimit::AddressesPerLine => "addresses_per_line",
-            DefaultLimit::PrefixesPerLine => "prefixes_per_line",
-        }
-    }
-}
 
 /// True if this subnet serves the client.
 // [H-31] Administrative policy: a subnet may serve only known clients. Others are ignored.
@@ -133,16 +101,6 @@ pub(crate) fn within_limit<V: LedgerView>(
     }
     // Offers end within seconds, so the operator need not hear of this.
     if offered >= OFFERS_PER_CIRCUIT_MAX { Err(DropReason::CircuitIdLimit) } else { Ok(()) }
-}
-
-/// True if the address is promised to the client.
-pub(crate) fn has<V: LedgerView>(
-    client: &ClientKey,
-    address: VpnAddress,
-    context: &DecisionContext<'_, V>,
-) -> bool {
-    let binding = context.view.binding(address);
-    binding.is_some_and(|b| b.state == BindingState::Active && b.client == *client)
 }
 
 /// Returns the most addresses for one line if the operator has set no limit for lines.

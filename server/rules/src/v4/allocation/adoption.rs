@@ -5,10 +5,7 @@ use crate::records::recent;
 use crate::v4::answer::RequestState;
 use crate::v4::request::Request;
 use crate::v4::subnet_selection;
-use replication_ledger::{
-    Binding, BindingState, Claim, ClientKey, LedgerView, Refusal, Resumed, Subnet, VpnAddress,
-    may_adopt,
-};
+use replication_ledger::{BindingState, Claim, LedgerView, Refusal, Subnet, VpnAddress, may_adopt};
 
 /// The decision about a client that has no lease of the address that it requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -17,28 +14,6 @@ pub(crate) enum Adoption {
     Granted,
     /// Another client has the address, so this one must give it up.
     Refused,
-}
-
-/// Limits a lease time if two clients may have the address.
-// [AV-W4] The client that has adopted it soon learns whether the other one is back.
-pub(crate) fn uncontested<V: LedgerView>(
-    lease_seconds: u32,
-    address: VpnAddress,
-    client: &ClientKey,
-    context: &DecisionContext<'_, V>,
-) -> u32 {
-    if context.globals().resumed_in(address.vpn).is_none() {
-        return lease_seconds;
-    }
-    let runs =
-        |known: &&Binding| known.state != BindingState::Declined && known.until > context.now;
-    let known = context.view.binding(address).filter(runs);
-    let displaced = context.globals().displaced_at(address);
-    let rival = displaced.map(|it| &it.client).or(known.map(|known| &known.client));
-    match rival.is_some_and(|rival| rival != client) {
-        true => lease_seconds.min(Resumed::CONTESTED_SECONDS),
-        false => lease_seconds,
-    }
 }
 
 /// Returns `None` if the usual rules decide.

@@ -2,9 +2,9 @@
 
 use crate::allocation::free_search::{FreeSearch, is_available};
 use crate::allocation::offers::Offers;
-use crate::allocation::{admission, infrastructure};
 use crate::context::DecisionContext;
 use crate::records::recent;
+use crate::v4::allocation::{admission, infrastructure};
 use crate::v4::identity;
 use crate::v4::parsed_message::RelayOptions;
 use crate::v4::request::Request;

@@ -4,10 +4,10 @@
 //! proves that it has received that one. The old address is then probed, and its lease ends if no
 //! host answers (AV-W2).
 
-use crate::allocation::probe::Probe;
 use crate::context::DecisionContext;
 use crate::limits::{DEMANDED_PROBE_MILLIS, OFFER_SECONDS};
 use crate::records::recent;
+use crate::v4::allocation::probe::Probe;
 use crate::v4::subnet_selection;
 use replication_ledger::{
     Binding, BindingState, Command, LedgerView, Subnet, Timestamp, Version, VpnAddress, VpnNumber,

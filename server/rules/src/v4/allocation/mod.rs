@@ -1,0 +1,9 @@
+//! Allocation for a DHCPv4 client: admission, the choice of an address, and probes.
+
+pub(crate) mod admission;
+pub(crate) mod adoption;
+pub(crate) mod allocator;
+pub(crate) mod infrastructure;
+pub(crate) mod left_address;
+pub(crate) mod no_address;
+pub(crate) mod probe;
