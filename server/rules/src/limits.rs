@@ -95,17 +95,29 @@ pub const POOLS_EXPLAINED_MAX: usize = 16;
 /// The most ranges, and the most ended leases, that are read for the same purpose.
 pub const RANGES_EXPLAINED_MAX: usize = 64;
 
-/// The most IA_NAs, and the most IA_PDs, of one DHCPv6 message that get a lease.
-pub const IAS_PER_TYPE_MAX: usize = 4;
+/// The most IA_NAs, and the most IA_PDs, of one DHCPv6 message that get a lease if `ias_per_type`
+/// is not set.
+pub const IAS_PER_TYPE: u8 = 8;
+
+/// The largest value of `ias_per_type`.
+pub const IAS_PER_TYPE_MAX: u8 = 16;
 
 /// The most IAs of one DHCPv6 message that get an answer.
-pub const IAS_ANSWERED_MAX: usize = 16;
+pub const IAS_ANSWERED_MAX: usize = 32;
 
 /// The most addresses or prefixes that are read from one IA.
 pub const LEASES_PER_IA_MAX: usize = 4;
 
-/// The most delegated prefixes of a line with a Remote-ID if `prefixes_per_line` is not set.
-pub const PREFIXES_PER_LINE: u32 = 4;
+/// The fewest delegated prefixes that a line with a Remote-ID may have if `prefixes_per_line` is not
+/// set. The limit is half of the prefixes in the link's pools, within this and the next constant.
+pub const PREFIXES_PER_LINE_MIN: u32 = 4;
+
+/// The most delegated prefixes in the same case (RFC 8987 G-7).
+pub const PREFIXES_PER_LINE_MAX: u32 = 8;
+
+/// The most IPv6 addresses, and the most prefixes, of one hardware address on a link if no limit is
+/// set and less than a fifth of the pools is free.
+pub const LEASES6_PER_MAC: u32 = 8;
 
 /// The fewest keys of an IPv6 pool through which the allocator of one member rotates.
 pub const WINDOW_KEYS_MIN: u64 = 1024;

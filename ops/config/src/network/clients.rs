@@ -167,7 +167,11 @@ pub(super) fn addresses(section: &mut Section<'_>, key: &'static str) -> Option<
     addresses_up_to(section, key, ADDRESSES_MAX)
 }
 
-fn addresses_up_to(section: &mut Section<'_>, key: &'static str, max: u64) -> Option<u32> {
+pub(super) fn addresses_up_to(
+    section: &mut Section<'_>,
+    key: &'static str,
+    max: u64,
+) -> Option<u32> {
     match section.take(key)?.integer(0..=max)? {
         0 => Some(u32::MAX),
         // The upper bound has 16 bits.

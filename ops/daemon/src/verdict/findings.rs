@@ -206,6 +206,9 @@ impl Judged for V6 {
             "line_limit" => subnet.is_some_and(|Subnet6 { clients, .. }| {
                 clients.addresses_per_line_max.or(clients.prefixes_per_line_max).is_some()
             }),
+            "hardware_limit" => subnet.is_some_and(|Subnet6 { clients, .. }| {
+                clients.addresses_per_mac_max.or(clients.prefixes_per_mac_max).is_some()
+            }),
             // A lease for one IA is no help to the other.
             "no_address" => given.any(|lease| lease.prefix.is_address()),
             "no_prefix" | "prefixes_overlap" => given.any(|lease| !lease.prefix.is_address()),

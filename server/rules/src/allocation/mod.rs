@@ -10,3 +10,6 @@ pub(crate) mod offers;
 mod pool_order;
 pub(crate) mod quarantine;
 pub(crate) mod quota;
+
+#[cfg(test)]
+mod tests;

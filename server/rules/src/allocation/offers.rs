@@ -16,7 +16,6 @@
 use crate::allocation::doubts::Doubts;
 use crate::limits::{OFFER_SECONDS, OFFERS_MAX, OFFERS_PER_CIRCUIT_MAX};
 use crate::sightings::Sightings;
-use crate::v4::parsed_message::RelayOptions;
 use crate::v6::{Infrastructure, Reconfigures};
 use replication_ledger::{ClientKey, Timestamp, VpnAddress, VpnNumber, VpnRange, stable_hash_64};
 use std::collections::btree_map::Entry;
@@ -124,21 +123,8 @@ impl CircuitKey {
     pub(crate) const NONE: CircuitKey = CircuitKey { hash: 0, offers_max: usize::MAX };
 
     /// Returns the circuit on a link with this many addresses in its pools. All clients of a relay
-    /// agent that sends no circuit-id count as one circuit.
-    pub(crate) fn from_relay_options(
-        giaddr: VpnAddress,
-        relay: &RelayOptions<'_>,
-        pool_len: u64,
-    ) -> CircuitKey {
-        CircuitKey::new(
-            &giaddr.to_bits().to_be_bytes(),
-            relay.circuit_id,
-            relay.remote_id,
-            pool_len,
-        )
-    }
-
-    /// Does the same for either family. `place` identifies the relay agent or the link.
+    /// agent that sends no circuit-id count as one circuit. `place` identifies the relay agent or
+    /// the link, and the VPN.
     pub(crate) fn new(
         place: &[u8],
         circuit_id: Option<&[u8]>,
@@ -465,11 +451,6 @@ mod tests {
         assert!(offers.offered_in(VpnRange::one(there), at(1)).eq([there]));
         offers.release(red, &client(1));
         assert!(offers.is_offered(address(1), at(1)) && !offers.is_offered(there, at(1)));
-        let words = RelayOptions { circuit_id: Some(b"port"), ..RelayOptions::default() };
-        assert_ne!(
-            CircuitKey::from_relay_options(address(1), &words, 0),
-            CircuitKey::from_relay_options(there, &words, 0)
-        );
     }
 
     #[test]
@@ -500,13 +481,7 @@ mod tests {
     #[test]
     fn a_circuit_with_many_invented_clients_has_few_offers() {
         let mut offers = Offers::new(OfferLimits { offer_seconds: 10, offers_len_max: 1000 });
-        let circuit = |octets: &[u8]| {
-            CircuitKey::from_relay_options(
-                address(1),
-                &RelayOptions { circuit_id: Some(octets), ..RelayOptions::default() },
-                200,
-            )
-        };
+        let circuit = |octets: &[u8]| CircuitKey::new(b"relay", Some(octets), None, 200);
         let held = |offers: &Offers, numbers: std::ops::Range<u8>| {
             numbers.filter(|number| offers.is_offered(address(*number), at(0))).count()
         };
@@ -527,10 +502,10 @@ mod tests {
         assert!(offers.is_empty() && offers.by_circuit.is_empty());
         assert_eq!(circuit(b"port"), circuit(b"port"));
         assert_ne!(circuit(b"port"), circuit(b"other"));
-        let remote = RelayOptions { remote_id: Some(b"port"), ..RelayOptions::default() };
-        assert_ne!(circuit(b"port"), CircuitKey::from_relay_options(address(1), &remote, 0));
+        assert_ne!(circuit(b"port"), CircuitKey::new(b"relay", None, Some(b"port"), 0));
+        assert_ne!(circuit(b"port"), CircuitKey::new(b"other", Some(b"port"), None, 0));
         // Clients without option 82 may have half of the pool on offer.
-        let unnamed = CircuitKey::from_relay_options(address(1), &RelayOptions::default(), 200);
+        let unnamed = CircuitKey::new(b"relay", None, None, 200);
         for number in 0..200 {
             offers.insert(address(number), &client(number), unnamed, at(100));
         }

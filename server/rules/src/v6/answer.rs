@@ -2,13 +2,15 @@
 
 use super::reply::{ReplyPlan, Summary, encode_reply};
 use crate::allocation::offers::Offers;
-use crate::limits::IAS_PER_TYPE_MAX;
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{LeaseKey, Outcome, Prefix6, Refusal};
 use replication_member::GatedOutcome;
 use server_wire::v6::MessageType;
 use std::net::Ipv6Addr;
 use std::ops::Range;
+
+/// The most offers that end with one Reply. Those of further leases expire.
+const SETTLED_OFFERS_MAX: usize = 8;
 
 /// A Reply that grants or ends leases. Only [`HeldReplies`] can encode it.
 #[derive(Debug)]
@@ -48,7 +50,7 @@ pub struct PendingReply {
     commands_len: usize,
     optional_len: usize,
     /// The keys of the leases that it grants.
-    keys: [Option<LeaseKey>; 2 * IAS_PER_TYPE_MAX],
+    keys: [Option<LeaseKey>; SETTLED_OFFERS_MAX],
     summary: Summary,
     declined: Option<Ipv6Addr>,
 }

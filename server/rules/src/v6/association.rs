@@ -1,7 +1,7 @@
 //! The identity associations (IAs) of a message, each with the client key of its lease.
 
 use super::request::Request;
-use crate::limits::{IAS_ANSWERED_MAX, IAS_PER_TYPE_MAX, LEASES_PER_IA_MAX};
+use crate::limits::{IAS_ANSWERED_MAX, IAS_PER_TYPE, LEASES_PER_IA_MAX};
 use replication_ledger::{Claim, Claim6, ClientKey, Identity6, LeaseKey, Prefix6, ReservationKey};
 use server_wire::v6::{Ia, IaLease, IaType};
 
@@ -21,6 +21,7 @@ impl<'m> Association<'m> {
     // [V-06] A lease belongs to DUID, IA type and IAID, unless the operator chose another identity.
     pub(super) fn all(request: &Request<'m>) -> Vec<Association<'m>> {
         let mut all: Vec<Association<'m>> = Vec::new();
+        let per_type = request.link.named.clients.ias_per_type_max.unwrap_or(IAS_PER_TYPE);
         for sent in request.message.ias().take(IAS_ANSWERED_MAX) {
             let earlier = all.iter().filter(|other| other.sent.ia_type == sent.ia_type);
             if earlier.clone().any(|other| other.sent.iaid == sent.iaid) {
@@ -28,7 +29,7 @@ impl<'m> Association<'m> {
             }
             let (identity, served_max) = match request.chosen_identity() {
                 Some((identity, _)) => (identity, 1),
-                None => (Identity6::Duid(request.duid, sent.iaid), IAS_PER_TYPE_MAX),
+                None => (Identity6::Duid(request.duid, sent.iaid), usize::from(per_type)),
             };
             let ia_type = match sent.ia_type {
                 IaType::Address => replication_ledger::IaType::Address,

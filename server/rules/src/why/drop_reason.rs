@@ -204,7 +204,9 @@ table! {
         "The device with this MAC address has obtained leases under several client identifiers, \
          and has reached the `clients.addresses_per_mac` limit. The default limit is 64, and drops \
          to 4 when fewer than 20% of the pool addresses are free. If the client identifiers all \
-         belong to one client, set `clients.ignore_client_id`. Otherwise, raise the limit.";
+         belong to one client, set `clients.ignore_client_id`. Otherwise, raise the limit. For \
+         DHCPv6, the keys are `clients6.addresses_per_mac` and `clients6.prefixes_per_mac`, and \
+         the default drops to 8.";
     /// The clients of this class have all addresses that they may have.
     ClassLimit => "class_limit",
         "The client's class has reached its lease limit (the class's `addresses` setting). Release \
@@ -526,17 +528,18 @@ table! {
     /// The line has all IPv6 leases of this type that it may have.
     LineLimit => "line_limit",
         "The subscriber line has reached the `clients6.prefixes_per_line` or \
-         `clients6.addresses_per_line` limit. The defaults are 4 prefixes and 128 addresses. \
+         `clients6.addresses_per_line` limit. The defaults are half of the link's pools, within 4 \
+         to 8 prefixes and 16 to 128 addresses. \
          Release one of the line's leases, or raise the limit. If the subscriber's router was \
          replaced, set `clients6.identify_by` to identify clients by subscriber line, so that a \
          new router takes over the old router's leases.";
     /// The message has more IAs of one type than get a lease.
     TooManyIas => "too_many_ias",
         "The client requested more addresses or prefixes than allowed. A client that is identified \
-         by its DUID may have 4 addresses and 4 prefixes. A client that is identified by anything \
+         by its DUID may have 8 of each by default. A client that is identified by anything \
          other than its DUID (see `clients6.identify_by`) may have only one of each. Identity \
          associations (IAs) beyond the limit get no lease. Configure the client to request fewer \
-         IAs.";
+         IAs, or raise `clients6.ias_per_type`.";
     /// The client names a lease of another link.
     NotOnLink => "not_on_link",
         "The client has an address or prefix from another link, most likely because it has moved. \

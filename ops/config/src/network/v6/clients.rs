@@ -1,10 +1,11 @@
 //! `[clients6]`: the rules for DHCPv6 clients. Each level of the file can have them.
 
 use super::lifetimes::bounded;
-use crate::network::clients::{ClientKeys, addresses};
+use crate::network::clients::{ClientKeys, addresses, addresses_up_to};
 use crate::value;
 use ops_config_file::Section;
 use replication_ledger::{ClientRules6, IdentifyBy, MacSource};
+use server_rules::limits::{IAS_PER_TYPE_MAX, SAME_HARDWARE_MAX};
 
 const IDENTITIES: &[(&str, IdentifyBy)] = &[
     ("duid", IdentifyBy::Duid),
@@ -61,10 +62,7 @@ impl ClientKeys6 {
             // The upper bound is that of an octet.
             own.preference = number as u8;
         }
-        own.addresses_per_line_max =
-            addresses(&mut section, "addresses_per_line").or(own.addresses_per_line_max);
-        own.prefixes_per_line_max =
-            addresses(&mut section, "prefixes_per_line").or(own.prefixes_per_line_max);
+        take_limits(&mut section, &mut own);
         let shared = ClientKeys::take_shared(&mut section).within(&self.shared);
         section.finish();
         ClientKeys6 { shared, own }
@@ -84,4 +82,20 @@ impl ClientKeys6 {
             ..self.own.clone()
         }
     }
+}
+
+/// Replaces the lease limits that this section sets.
+fn take_limits(section: &mut Section<'_>, rules: &mut ClientRules6) {
+    let mut per_line = |key, max: &mut Option<u32>| *max = addresses(section, key).or(*max);
+    per_line("addresses_per_line", &mut rules.addresses_per_line_max);
+    per_line("prefixes_per_line", &mut rules.prefixes_per_line_max);
+    // The addresses and the prefixes of a MAC address are among the same records.
+    let mut per_mac = |key, max: &mut Option<u32>| {
+        *max = addresses_up_to(section, key, SAME_HARDWARE_MAX as u64 / 2).or(*max);
+    };
+    per_mac("addresses_per_mac", &mut rules.addresses_per_mac_max);
+    per_mac("prefixes_per_mac", &mut rules.prefixes_per_mac_max);
+    let ias = section.take("ias_per_type").and_then(|it| it.integer(1..=IAS_PER_TYPE_MAX.into()));
+    // The upper bound is an octet.
+    rules.ias_per_type_max = ias.map(|number| number as u8).or(rules.ias_per_type_max);
 }

@@ -31,6 +31,17 @@ fn shown(options: &[OptionValue6]) -> Vec<String> {
 
 /// Older members can store only such settings.
 #[test]
+fn limits_of_a_mac_address_and_a_message_are_inherited() {
+    let settings = read(
+        "[clients6]\naddresses_per_mac = 0\nprefixes_per_mac = 2\nias_per_type = 16\n\
+         [[subnet6]]\nprefix = '2001:db8::/64'\nclients = { prefixes_per_mac = 3 }",
+    );
+    let it = &settings.ipv6.subnets[0].clients;
+    assert_eq!((it.addresses_per_mac_max, it.prefixes_per_mac_max), (Some(u32::MAX), Some(3)));
+    assert_eq!(it.ias_per_type_max, Some(16));
+}
+
+#[test]
 fn a_file_without_ipv6_has_no_ipv6_settings() {
     let settings = read("[clients]\nknown_only = true\n[[subnet]]\nprefix = '10.0.0.0/24'");
     assert_eq!(settings.ipv6, Settings6::default());

@@ -62,6 +62,13 @@ pub struct ClientRules6 {
     pub addresses_per_line_max: Option<u32>,
     /// The same for delegated prefixes.
     pub prefixes_per_line_max: Option<u32>,
+    /// The most addresses of one hardware address on a link; `u32::MAX` for no limit. None for the
+    /// default.
+    pub addresses_per_mac_max: Option<u32>,
+    /// The same for delegated prefixes.
+    pub prefixes_per_mac_max: Option<u32>,
+    /// The most IAs of each type in one message that get a lease. None for the default.
+    pub ias_per_type_max: Option<u8>,
     /// The most messages a second of one sender.
     pub rates: MessageRates,
     /// Clients that accept Reconfigure messages get a key for them.
@@ -95,6 +102,9 @@ impl ClientRules6 {
             quarantine_seconds: ipv4.quarantine_seconds,
             addresses_per_line_max: None,
             prefixes_per_line_max: None,
+            addresses_per_mac_max: None,
+            prefixes_per_mac_max: None,
+            ias_per_type_max: None,
             rates: ipv4.rates,
             reconfigure: false,
             address_registration: false,

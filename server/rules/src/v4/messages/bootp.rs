@@ -5,7 +5,7 @@
 //! is sent. A member without a quorum only confirms an existing one, through its journal.
 
 use super::{Decided, Grant, promise, server_identifier};
-use crate::allocation::offers::{CircuitKey, Offers};
+use crate::allocation::offers::Offers;
 use crate::context::DecisionContext;
 use crate::intent::Intent;
 use crate::policy::granted_times::INFINITE_SECONDS;
@@ -56,9 +56,7 @@ pub(super) fn bootp<'m, V: LedgerView>(
         let stands = |b: &&Binding| b.client == request.client && is_for_ever(b);
         context.view.binding(address).filter(stands).ok_or(DropReason::NoPermanentPromise)?;
     }
-    let pool_len = context.index.pool_len(settings, subnet);
-    let giaddr = subnet.at(request.message.header.giaddr);
-    let circuit = CircuitKey::from_relay_options(giaddr, &request.relay, pool_len);
+    let circuit = admission::circuit(subnet, request, &relay, context);
     offers.insert(address, &request.client, circuit, context.now);
     if let Some(probe) = probe::needed(&choice, request, context, offers)? {
         return Ok(Intent::Probe(probe));

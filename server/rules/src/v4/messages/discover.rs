@@ -1,7 +1,7 @@
 //! DHCPDISCOVER (RFC 2131 section 4.3.1).
 
 use super::{Decided, Grant, limited, promise, server_identifier};
-use crate::allocation::offers::{CircuitKey, Offers};
+use crate::allocation::offers::Offers;
 use crate::context::DecisionContext;
 use crate::intent::Intent;
 use crate::policy::granted_times::{GrantedTimes, granted, granted_again};
@@ -50,9 +50,7 @@ pub(super) fn discover<'m, V: LedgerView>(
     admission::within_limit(&choice, request, &request.relay, context, offers)?;
     let settings = context.settings();
     let parameters = Parameters::for_request(request, settings, subnet, reservation, address.ip);
-    let pool_len = context.index.pool_len(settings, subnet);
-    let giaddr = subnet.at(message.header.giaddr);
-    let circuit = CircuitKey::from_relay_options(giaddr, &request.relay, pool_len);
+    let circuit = admission::circuit(subnet, request, &relay, context);
     offers.insert(address, &request.client, circuit, context.now);
     if let Some(probe) = probe::needed(&choice, request, context, offers)? {
         return Ok(Intent::Probe(probe));

@@ -14,7 +14,7 @@
 //!   unknown. It gets no reply, instead of a DHCPNAK.
 
 use super::{Decided, Grant, promise, server_identifier};
-use crate::allocation::offers::{CircuitKey, Offers};
+use crate::allocation::offers::Offers;
 use crate::context::DecisionContext;
 use crate::intent::Intent;
 use crate::policy::granted_times::{granted, granted_again};
@@ -186,9 +186,7 @@ fn select<'m, V: LedgerView>(
     admission::within_limit(&choice, request, &relay, context, offers)?;
     if !ours && offers.offered_to(vpn, &request.client, context.now).is_none() {
         // The address counts for its circuit until the promise is committed.
-        let pool_len = context.index.pool_len(settings, subnet);
-        let giaddr = subnet.at(message.header.giaddr);
-        let circuit = CircuitKey::from_relay_options(giaddr, &relay, pool_len);
+        let circuit = admission::circuit(subnet, request, &relay, context);
         offers.insert(address, &request.client, circuit, context.now);
     }
     let grant = Grant {

@@ -1,55 +1,95 @@
-//! Checks that a class and a line may have one more lease, and keeps the lease for its IA.
+//! Checks that a class, a MAC address and a line may have one more lease, and keeps it for its IA.
 
 use super::pools::{pools, pools_len};
 use super::search::{Choice, Search};
 use crate::allocation::offers::{CircuitKey, Offers};
-use crate::allocation::quota::{DefaultLimit, has};
-use crate::limits::{ADDRESSES_PER_LINE_MAX, OFFERS_PER_CIRCUIT_MAX, PREFIXES_PER_LINE};
+use crate::allocation::quota::{DefaultLimit, Limit, Quota, has};
+use crate::limits::LEASES6_PER_MAC;
 use crate::why::drop_reason::DropReason;
-use replication_ledger::{BindingState, Class, IaType, LedgerView, Line, VpnNumber};
+use replication_ledger::{
+    Binding, BindingState, ClientRules6, Details6, IaType, Identity6, KeyRange, LedgerView, Line,
+    VpnNumber,
+};
 
-impl<V: LedgerView> Search<'_, '_, V> {
+impl<'a, V: LedgerView> Search<'_, 'a, V> {
     /// Keeps the lease from other clients until it is committed, or the offer has run out.
     ///
     /// # Errors
-    /// The client's class or line has as many leases as it may.
+    /// The client's class, MAC address or line has as many leases as it may.
     pub(in crate::v6) fn offer(
         &self,
         choice: &Choice<'_>,
         offers: &mut Offers,
     ) -> Result<(), DropReason> {
-        let mut classes = self.request.classes.of(self.request.settings);
-        if classes.any(|class| self.is_class_full(class, choice)) && !self.has(choice) {
-            return Err(DropReason::ClassLimit);
-        }
         let circuit = self.circuit();
-        if choice.reservation.is_none()
-            && let Some((max, default_limit)) = self.line_limit(choice)
-            && !self.has(choice)
-            && self.is_line_full(max, circuit, offers)
-        {
-            self.context.refused_by(default_limit);
-            return Err(DropReason::LineLimit);
+        if !self.has(choice) {
+            if self.is_class_full(choice) {
+                return Err(DropReason::ClassLimit);
+            }
+            if choice.reservation.is_none() {
+                self.check_mac_and_line(choice, circuit, offers)?;
+            }
         }
         offers.insert(choice.key, &self.ia.client, circuit, self.context.now);
         Ok(())
     }
 
-    /// True if other IAs have all leases of this type that the class permits, as far as this member knows.
-    fn is_class_full(&self, class: &Class, choice: &Choice<'_>) -> bool {
-        let ia_type = IaType::of(choice.prefix);
-        let (Some(number), Some(max)) = (class.limited6(ia_type), class.ipv6.limits(ia_type).total)
-        else {
-            return false;
-        };
+    fn quota(&self) -> Quota<'_, 'a, V> {
+        let (context, client) = (self.context, &self.ia.client);
         let earlier = self.earlier.iter().filter_map(|ia| ia.lease.as_ref()).filter(|it| {
-            IaType::of(it.choice.prefix) == ia_type && !has(&it.client, it.choice.key, self.context)
+            it.client.ia_type() == client.ia_type() && !has(&it.client, it.choice.key, context)
         });
-        let own = self
-            .own_records()
-            .filter(|(it, _)| it.state == BindingState::Active && it.classes.contains(number));
-        let all = self.context.view.held_in_class(number) + earlier.count() as u64;
-        all.saturating_sub(own.count() as u64) >= u64::from(max)
+        Quota { context, client, hardware: &self.request.hardware, uncommitted: earlier.count() }
+    }
+
+    fn is_class_full(&self, choice: &Choice<'_>) -> bool {
+        let ia_type = IaType::of(choice.prefix);
+        let classes = self.request.classes.of(self.request.settings);
+        let mut limits =
+            classes.filter_map(|it| it.limited6(ia_type).zip(it.ipv6.limits(ia_type).total));
+        limits.any(|(class, max)| {
+            let own = self.own_records().map(|(binding, _)| binding);
+            self.quota().is_class_full(class, max, own)
+        })
+    }
+
+    fn check_mac_and_line(
+        &self,
+        choice: &Choice<'_>,
+        circuit: CircuitKey,
+        offers: &Offers,
+    ) -> Result<(), DropReason> {
+        let rules = &choice.subnet.clients;
+        if self.line_limit(rules).is_some_and(|limit| self.is_line_full(limit, circuit, offers)) {
+            return Err(DropReason::LineLimit);
+        }
+        if self.is_mac_full(rules) { Err(DropReason::HardwareLimit) } else { Ok(()) }
+    }
+
+    fn is_mac_full(&self, rules: &ClientRules6) -> bool {
+        let (configured, name) = match self.ia.is_for_addresses() {
+            true => (rules.addresses_per_mac_max, DefaultLimit::Hardware),
+            false => (rules.prefixes_per_mac_max, DefaultLimit::PrefixesPerMac),
+        };
+        let limit = match configured {
+            Some(max) => Limit::configured(max),
+            // Such a client cannot invent identities, and routers of many lines may share a MAC.
+            None if self.ia.client.names_line() => return false,
+            None => Limit { max: LEASES6_PER_MAC, default: Some(name) },
+        };
+        let link = self.request.link;
+        let counts = |it: &Details6| {
+            it.prefix.is_address() == self.ia.is_for_addresses()
+                && it.vpn() == link.vpn
+                && link.subnet_of(it.link()).is_some()
+        };
+        self.quota().is_mac_full(limit, |it| it.ipv6().is_some_and(counts), || self.pool_keys())
+    }
+
+    /// Returns the keys of the link's pools for this type of IA.
+    fn pool_keys(&self) -> impl Iterator<Item = KeyRange> {
+        let pools = pools(self.request.link, self.ia.sent.ia_type);
+        pools.flat_map(|pool| pool.keys(&self.context.globals().spaces)).map(|(keys, _)| keys)
     }
 
     /// Returns the limit for lines of the client's first class that has one.
@@ -58,74 +98,61 @@ impl<V: LedgerView> Search<'_, '_, V> {
         classes.find_map(|class| class.ipv6.limits(self.ia.client.ia_type()?).per_line)
     }
 
+    /// Returns the Subscriber-ID if `identify_by` names it. Many subscribers may then share one
+    /// Remote-ID, such as the address of a tunnel.
+    fn subscriber(&self) -> Option<&[u8]> {
+        let (Identity6::SubscriberId(id), _) = self.request.chosen_identity()? else { return None };
+        Some(id)
+    }
+
     /// Returns the line as the table of offers knows it. Addresses and prefixes count separately.
     fn circuit(&self) -> CircuitKey {
         let (request, ia_type) = (self.request, self.ia.sent.ia_type);
         let mut place = [u8::from(self.ia.is_for_addresses()); 21];
         place[..4].copy_from_slice(&request.link.vpn.0.to_be_bytes());
         place[4..20].copy_from_slice(&request.link_address().octets());
-        // Most relay agents send one Interface-Id for a whole link, whose clients need many offers.
         let rules = &request.link.named.clients;
-        let remote_id = request.parsed.remote_id();
-        let is_line = remote_id.is_some()
-            || self.line_limit_of_class().is_some()
+        let has_limit = self.line_limit_of_class().is_some()
             || rules.addresses_per_line_max.or(rules.prefixes_per_line_max).is_some();
-        let interface_id = request.parsed.interface_id().filter(|_| is_line);
-        CircuitKey::new(&place, interface_id, remote_id, pools_len(request.link, ia_type))
+        let line_id = self.subscriber().filter(|_| !has_limit).or(request.parsed.remote_id());
+        // Most relay agents send one Interface-Id for a whole link, whose clients need many offers.
+        let interface_id = request.parsed.interface_id().filter(|_| has_limit || line_id.is_some());
+        CircuitKey::new(&place, interface_id, line_id, pools_len(request.link, ia_type))
     }
 
-    /// Returns the most leases of the line, and the name of that limit unless the operator has set it.
-    fn line_limit(&self, choice: &Choice<'_>) -> Option<(u32, Option<DefaultLimit>)> {
-        let rules = &choice.subnet.clients;
-        let (configured, default, name) = match self.ia.is_for_addresses() {
-            true => (
-                rules.addresses_per_line_max,
-                ADDRESSES_PER_LINE_MAX,
-                DefaultLimit::AddressesPerLine,
-            ),
-            false => {
-                (rules.prefixes_per_line_max, PREFIXES_PER_LINE, DefaultLimit::PrefixesPerLine)
+    fn line_limit(&self, rules: &ClientRules6) -> Option<Limit> {
+        let (configured, name) = match self.ia.is_for_addresses() {
+            true => (rules.addresses_per_line_max, DefaultLimit::AddressesPerLine),
+            false => (rules.prefixes_per_line_max, DefaultLimit::PrefixesPerLine),
+        };
+        match (self.request.line(), self.line_limit_of_class().or(configured)) {
+            (Line::Unnamed6(_), _) | (Line::Circuit6(..), None) | (_, Some(u32::MAX)) => None,
+            (_, Some(max)) => Some(Limit::configured(max)),
+            // A subscriber is one client, whatever DUIDs it sends.
+            (_, None) if self.subscriber().is_some() => None,
+            (_, None) => {
+                let pool_len = pools_len(self.request.link, self.ia.sent.ia_type);
+                Some(Limit::default_for_line(name, pool_len))
             }
-        };
-        let configured = self.line_limit_of_class().or(configured);
-        let max = match self.request.line() {
-            Line::Unnamed6(_) => None,
-            Line::Circuit6(..) => configured,
-            _ => configured.or(Some(default)),
-        };
-        Some((max.filter(|max| *max < u32::MAX)?, configured.is_none().then_some(name)))
+        }
     }
 
-    /// True if other IAs of the line have `max` leases or offers of this type.
-    fn is_line_full(&self, max: u32, circuit: CircuitKey, offers: &Offers) -> bool {
-        let (context, line) = (self.context, self.request.line());
-        let offered =
-            offers.on_circuit(circuit).take(OFFERS_PER_CIRCUIT_MAX).filter(|(key, client)| {
-                **client != self.ia.client
-                    && offers.is_offered(*key, context.now)
-                    && !has(client, *key, context)
-            });
-        let offered = offered.count();
+    fn is_line_full(&self, limit: Limit, circuit: CircuitKey, offers: &Offers) -> bool {
+        let (view, line, quota) = (self.context.view, self.request.line(), self.quota());
         // The ledger counts a line in each space.
         let pools = pools(self.request.link, self.ia.sent.ia_type);
-        let keys = pools.filter_map(|pool| pool.keys(&context.globals().spaces).next());
+        let keys = pools.filter_map(|pool| pool.keys(&view.globals().spaces).next());
         let mut spaces: Vec<VpnNumber> = keys.map(|(keys, _)| keys.vpn).collect();
         spaces.sort_unstable();
         spaces.dedup();
-        let leased =
-            spaces.iter().map(|space| context.view.counts_of_line(*space, line).active as usize);
-        let all = leased.sum::<usize>() + offered;
-        // The new lease replaces one of the IA's own.
-        let replaces = || {
-            self.own_records().any(|(it, _)| {
-                it.state == BindingState::Active
-                    && spaces.contains(&it.address.vpn)
-                    && it.line() == line
-            })
+        let leased = spaces.iter().map(|space| view.counts_of_line(*space, line).active).sum();
+        let is_counted = |it: &Binding| {
+            it.state == BindingState::Active
+                && spaces.contains(&it.address.vpn)
+                && it.line() == line
         };
-        // One more offer would displace an older one, which then would not count.
-        offered >= OFFERS_PER_CIRCUIT_MAX
-            || all > max as usize
-            || all == max as usize && !replaces()
+        // The new lease replaces only one of the IA's own.
+        let own = || self.own_records().any(|(it, _)| is_counted(it)).into();
+        quota.is_line_full(limit, leased, quota.offered_on(circuit, offers), own)
     }
 }

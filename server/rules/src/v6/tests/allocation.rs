@@ -64,11 +64,11 @@ fn a_hint_chooses_the_nearest_length() {
 }
 
 #[test]
-fn four_ias_of_a_type_get_different_leases() {
+fn the_permitted_ias_of_a_type_get_different_leases() {
     let mut request = router(1).then(Type::REQUEST, &[]);
     request.ias =
         [1, 1, 2, 3, 4, 5].map(|iaid| (PD, iaid, vec![lease("2001:db8:100::/56")])).into();
-    let reply = Fixture6::new().reply(&request);
+    let reply = with_rules(|it| it.ias_per_type_max = Some(4)).reply(&request);
     assert_eq!(BTreeSet::from_iter(reply.leases()).len(), 4);
     assert_eq!(
         (&reply.statuses()[4..], reply.summary.reason),
@@ -77,8 +77,25 @@ fn four_ias_of_a_type_get_different_leases() {
 }
 
 #[test]
-fn a_line_has_four_prefixes_of_any_length_and_offers_count() {
-    let mut fixture = Fixture6::new();
+fn a_router_gets_eight_prefixes_by_default() {
+    let (mut fixture, mut solicit) = (Fixture6::new(), router(1).behind("a"));
+    solicit.ias = (0..8).map(|iaid| (PD, iaid, Vec::new())).collect();
+    fixture.obtain(&solicit);
+    assert_eq!(fixture.reply(&router(2).behind("a")).summary.reason, "line_limit");
+}
+
+#[test]
+fn subscribers_behind_one_remote_id_share_no_default_limit() {
+    let mut fixture = with_rules(|it| it.identify_by = IdentifyBy::SubscriberId);
+    for number in 0..12 {
+        fixture.obtain(&router(number).behind("tunnel").relayed_with(38, &number.to_be_bytes()));
+    }
+    assert_eq!(fixture.reply(&router(99).behind("tunnel")).summary.reason, "line_limit");
+}
+
+#[test]
+fn prefixes_of_any_length_and_offers_count_for_a_line() {
+    let mut fixture = with_rules(|it| it.prefixes_per_line_max = Some(4));
     let own = fixture.obtain(&router(1).behind("a"));
     fixture.obtain(&router(2).behind("a").then(Type::SOLICIT, &[lease("::/60")]));
     fixture.obtain(&router(3).behind("a"));

@@ -1,0 +1,44 @@
+//! The limits of a line, a MAC address and a class.
+
+use super::site::{Kind, POOL_LEN, Policy, client, for_each_kind};
+
+// proves [O-08]
+#[test]
+fn one_line_cannot_take_a_whole_pool() {
+    for_each_kind(Policy::default(), |site| {
+        let share = if site.kind == Kind::Prefix { 8 } else { usize::from(POOL_LEN / 2) };
+        assert_eq!(site.served(|number| client(number, number, "a")), share);
+        assert!(site.obtain(client(99, 99, "b")).is_ok());
+    });
+}
+
+#[test]
+fn one_mac_address_cannot_take_a_whole_pool() {
+    for_each_kind(Policy::default(), |site| {
+        assert_eq!(site.served(|number| client(number, 1, "")), 52, "four fifths");
+        assert_eq!(site.obtain(client(98, 1, "")), Err("hardware_limit"));
+        assert!(site.obtain(client(99, 2, "")).is_ok());
+    });
+}
+
+#[test]
+fn a_configured_limit_replaces_the_default() {
+    for (max, served) in [(2, 2), (60, 60), (u32::MAX, POOL_LEN.into())] {
+        for_each_kind(Policy { per_line: Some(max), ..Policy::default() }, |site| {
+            assert_eq!(site.served(|number| client(number, number, "a")), served);
+        });
+        for_each_kind(Policy { per_mac: Some(max), ..Policy::default() }, |site| {
+            assert_eq!(site.served(|number| client(number, 1, "")), served);
+        });
+    }
+}
+
+#[test]
+fn a_full_class_serves_only_its_present_clients() {
+    for_each_kind(Policy { per_class: Some(1), ..Policy::default() }, |site| {
+        let first = site.obtain(client(1, 1, "a")).expect("a lease");
+        assert_eq!(site.obtain(client(2, 2, "a")), Err("class_limit"));
+        assert_eq!(site.obtain(client(1, 1, "a")), Ok(first));
+        assert!(site.obtain(client(3, 3, "b")).is_ok());
+    });
+}

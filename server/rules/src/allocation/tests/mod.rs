@@ -1,0 +1,4 @@
+//! Policy tests. Each runs for IPv4 addresses, IPv6 addresses and delegated prefixes.
+
+mod limits;
+mod site;
