@@ -1,11 +1,11 @@
 //! Messages and settings for tests.
 
-use crate::agent::LinkAddresses;
 use crate::settings::{
     AccessInterface, AttachedNetwork, ConcentratorSettings, GuardMode, GuardSettings,
     InterfaceIndex, LogSettings, ServerQuerySettings,
 };
 use crate::template::Template;
+use crate::v4::agent::LinkAddresses;
 use server_requestor::Dialect;
 use server_wire::{CodePoints, Header, Message, MessageType, MessageWriter, Op, OptionCode};
 use std::net::{Ipv4Addr, SocketAddrV4};

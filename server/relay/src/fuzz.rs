@@ -2,13 +2,13 @@
 //! octets are valid.
 
 use crate::boot_time::BootTime;
-use crate::concentrator::Concentrator;
-use crate::event::{ConcentratorAction, ConcentratorEvent, ConcentratorOutput};
 use crate::fixture::{self, RELAY_ID, SERVER, mac};
 use crate::program::clock::Clocks;
 use crate::program::config::settings;
 use crate::program::v6::state_file;
 use crate::settings::InterfaceIndex;
+use crate::tracking::{Action, Event, Sender};
+use crate::v4::concentrator::{Concentrator, Request};
 use crate::v6::fixture::{self as fixture6, TestDevice6};
 use server_requestor::UnixSeconds;
 use server_wire::v6::{MessageType, RelayLayer, RelayLayers};
@@ -45,31 +45,24 @@ fn relayed(octets: &[u8]) -> bool {
     let (now, interface) = (BootTime(1_000_000), InterfaceIndex(0));
     let settings = Arc::new(fixture::settings());
     let mut concentrator = Concentrator::new(settings, RELAY_ID.to_vec(), now, Vec::new());
-    let mut output = ConcentratorOutput::default();
     let link = fixture::link(interface);
-    concentrator.handle(now, ConcentratorEvent::LinksChanged(vec![(interface, link)]), &mut output);
-    let event =
-        ConcentratorEvent::ClientMessage { interface, sender: mac(5), is_unicast: false, octets };
-    concentrator.handle(now, event, &mut output);
-    concentrator.handle(
-        now,
-        ConcentratorEvent::ServerMessage { source: SERVER, octets },
-        &mut output,
-    );
-    let source = *SERVER.ip();
-    concentrator.handle(
-        now,
-        ConcentratorEvent::PassingReply { interface, source, octets },
-        &mut output,
-    );
+    concentrator.handle(now, Event::LinksChanged(vec![(interface, link)]));
+    let event = Event::ClientMessage(Request {
+        sender: Sender { interface, hardware: mac(5) },
+        is_unicast: false,
+        octets,
+    });
+    concentrator.handle(now, event);
+    concentrator.handle(now, Event::ServerMessage { source: *SERVER.ip(), octets });
+    concentrator.passing_reply(now, interface, *SERVER.ip(), octets);
     let mut is_relayed = false;
-    for action in &output.actions {
-        let (range, op) = match action {
-            ConcentratorAction::SendToServers(range) => (range, Op::BootRequest),
-            ConcentratorAction::SendToClient { message, .. } => (message, Op::BootReply),
+    for action in concentrator.take_actions() {
+        let (sent, op) = match action {
+            Action::SendToServers(sent) => (sent, Op::BootRequest),
+            Action::SendToClient(reply) => (reply.octets, Op::BootReply),
             _ => continue,
         };
-        let sent = Message::decode(&output.octets[range.clone()]);
+        let sent = Message::decode(&sent);
         let sent = sent.expect("what is relayed is valid");
         assert_eq!(sent.header.op, op);
         let relay_id = sent.relay_agent_information().and_then(|found| found.relay_id());
@@ -97,10 +90,10 @@ fn relayed6(octets: &[u8]) -> bool {
     }
     let is_reply = device.concentrator.server_message(device.now, fixture6::SERVER, octets).is_ok();
     if let Ok((layers, _)) = RelayLayers::decode(octets) {
-        device.concentrator.agent.locate(&layers);
+        device.concentrator.locate(Default::default(), &layers);
     }
     device.routes();
-    device.concentrator.timer(BootTime::NEVER);
+    device.concentrator.handle(BootTime::NEVER, Event::Timer);
     assert!(device.routes().is_empty() && device.concentrator.leases.all_entries().is_empty());
     is_reply || is_request
 }

@@ -1,8 +1,14 @@
 //! The numbers of the VPNs in relay.toml.
 
 use crate::settings::{AccessInterface, ConcentratorSettings, InterfaceIndex};
-use crate::subscribers::VpnIndex;
 use server_wire::Vss;
+
+/// The type of a VPN name in the value of sub-option 151 (RFC 6607 section 3.4).
+pub(crate) const VPN_NAME: u8 = 0;
+
+/// A VPN, by the position of its name in the settings. 0 is the global one.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) struct VpnIndex(pub(crate) u16);
 
 /// The VPNs that have an interface, and the global one.
 #[derive(Debug)]

@@ -1,8 +1,8 @@
 //! The sockets on the clients' links.
 
-use crate::agent::ClientAddress;
 use crate::program::access_socket::AccessSocket;
 use crate::settings::InterfaceIndex;
+use crate::v4::agent::ClientAddress;
 use server_link::frame;
 use server_wire::{BOOTP_PORT_CLIENT, BOOTP_PORT_SERVER};
 use std::net::{Ipv4Addr, SocketAddrV4};
@@ -20,13 +20,6 @@ pub(crate) struct OpenSocket<A = Ipv4Addr> {
     pub(crate) socket: Arc<AccessSocket>,
     /// The source address of replies.
     pub(crate) gateway: A,
-}
-
-/// A reply that is sent after the kernel has its client.
-#[derive(Debug)]
-pub(crate) struct HeldReply {
-    pub(crate) to: ClientAddress,
-    pub(crate) octets: Vec<u8>,
 }
 
 impl<A: Clone> AccessSockets<A> {

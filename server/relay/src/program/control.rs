@@ -4,7 +4,6 @@
 //! program can open the socket.
 
 use crate::boot_time::BootTime;
-use crate::concentrator::Concentrator;
 use crate::program::clock::Clocks;
 use crate::program::device::{Device, mac_text};
 use crate::program::metrics::counters;
@@ -12,10 +11,13 @@ use crate::program::server_health::ServerHealth;
 use crate::program::state_dir::{hex, octets_of};
 use crate::program::tasks::pause_after_failed_accept;
 use crate::program::v6;
-use crate::recovery::Recovery;
-use crate::refusals::PacketRefusals;
 use crate::settings::{ConcentratorSettings, GuardMode, InterfaceIndex};
-use crate::subscribers::{SubscriberAddress, VpnIndex};
+use crate::tracking::Table;
+use crate::tracking::recovery::Recovery;
+use crate::tracking::refusals::PacketRefusals;
+use crate::v4::concentrator::Concentrator;
+use crate::v4::subscribers::SubscriberAddress;
+use crate::vpns::VpnIndex;
 use serde::Serialize;
 use server_guard::Ipv6Prefix;
 use server_requestor::{IgnoredReply, ServerAnswer};
@@ -181,7 +183,7 @@ async fn obey(device: &Rc<RefCell<Device>>, command: &Command) -> String {
         Command::List { refused: false, json, .. } => subscribers(&device.borrow(), json),
         Command::List { json, .. } => {
             let device = device.borrow();
-            refusals(&device.settings, device.concentrator.refusals(), |it| it.ip.into(), json)
+            refusals(&device.settings, &device.concentrator.refusals, |it| it.ip.into(), json)
         }
         Command::Ask(IpAddr::V4(address)) => ask(device, address).await,
         _ => status(device).await,
@@ -214,11 +216,11 @@ async fn status(device: &Rc<RefCell<Device>>) -> String {
         // Writing to a `String` cannot fail.
         let _ = writeln!(text, "{line}");
     };
-    let recovered = recovery_state(concentrator.recovery());
-    line(format!("subscribers  {}; {recovered}", concentrator.subscribers().len()));
+    let recovered = recovery_state(&concentrator.recovery);
+    line(format!("subscribers  {}; {recovered}", concentrator.leases.len()));
     let modes = settings.interfaces.iter().map(|it| it.guard);
     let note = if device.ipv6.is_none() { " (IPv6 is not filtered)" } else { "" };
-    let guard = guard_state("guard", modes, device.kernel_fault(), concentrator.recovery(), note);
+    let guard = guard_state("guard", modes, device.kernel_fault(), &concentrator.recovery, note);
     line(format!("guard        {guard}"));
     line(format!(
         "refused      {} packets from another client's address, {} from hosts without a lease, {} \
@@ -229,10 +231,10 @@ async fn status(device: &Rc<RefCell<Device>>) -> String {
         counters.forged_dhcp,
         counters.other_frames
     ));
-    let dropped: u64 = concentrator.counters().dropped.values().sum();
-    line(format!("relayed      {} messages, {dropped} dropped", concentrator.counters().relayed));
+    let dropped: u64 = concentrator.counters.dropped.values().sum();
+    line(format!("relayed      {} messages, {dropped} dropped", concentrator.counters.relayed));
     for (index, interface) in settings.all_interfaces() {
-        let link = concentrator.link(index);
+        let link = concentrator.agent.link(index);
         let state = match (device.sockets.get(index), link.gateway) {
             (Some(_), Some(gateway)) if link.is_standby => {
                 format!("standby: gateway address {gateway} is active on another machine")
@@ -334,13 +336,13 @@ fn subscribers(device: &Device, json: bool) -> String {
             "address", "mac", "interface", "state"
         );
     }
-    for (address, subscriber) in device.concentrator.subscribers().iter() {
+    for (address, subscriber) in device.concentrator.leases.iter() {
         let state = subscriber.state.as_str();
         let interface = subscriber.interface.map(|found| name_of(&device.settings, found));
         let ends = (subscriber.ends != BootTime::NEVER).then(|| clocks.unix_of(subscriber.ends));
         let line = SubscriberLine {
             address: address.ip,
-            vpn: device.concentrator.vpn_name(address.vpn),
+            vpn: device.concentrator.vpns.name(address.vpn),
             mac: mac_text(&subscriber.hardware),
             interface,
             state,
@@ -445,9 +447,9 @@ fn vpn_with(
 ) -> VpnIndex {
     let mut interfaces = settings.all_interfaces().map(|(interface, _)| interface);
     let has = |interface: &InterfaceIndex| {
-        concentrator.link(*interface).networks.iter().any(|network| network.contains(ip))
+        concentrator.agent.link(*interface).networks.iter().any(|network| network.contains(ip))
     };
-    interfaces.find(has).map_or(VpnIndex::default(), |found| concentrator.vpn_of(found))
+    interfaces.find(has).map_or(VpnIndex::default(), |found| concentrator.vpns.of_interface(found))
 }
 
 /// Returns an identifier as text, or in hexadecimal after "0x".

@@ -1,14 +1,8 @@
 //! The running concentrator. It carries out the actions of [`Concentrator`].
 
-use crate::agent::LinkAddresses;
 use crate::boot_time::BootTime;
-use crate::concentrator::Concentrator;
 use crate::drop_reason::RelayDropReason;
-use crate::event::{
-    ConcentratorAction, ConcentratorEvent, ConcentratorOutput, JointAnswer, OperatorReport,
-};
-use crate::merging::ServerRecord;
-use crate::program::access_sockets::{AccessSockets, HeldReply};
+use crate::program::access_sockets::AccessSockets;
 use crate::program::clock::{Clocks, boot_time};
 use crate::program::kernel::{Job, Kernel, KernelNotice};
 use crate::program::kernel_tables::{Site, Tables4};
@@ -19,7 +13,12 @@ use crate::program::server_socket::ServerSocket;
 use crate::program::tasks::Relay;
 use crate::program::v6::device::Device6;
 use crate::settings::{AttachedNetwork, ConcentratorSettings, InterfaceIndex, ServerSet};
-use crate::subscribers::{GuardChange, SubscriberAddress, VpnIndex};
+use crate::tracking::{Action, Event, Family, JointAnswer, Report};
+use crate::v4::agent::LinkAddresses;
+use crate::v4::concentrator::{Concentrator, LeaseMoved, V4};
+use crate::v4::merging::ServerRecord;
+use crate::v4::subscribers::SubscriberAddress;
+use crate::vpns::VpnIndex;
 use server_guard::Vlan;
 use server_requestor::{
     Authenticator, Draw, QuerierOutput, QuerierSettings, Query, QueryFormat, QueryId, QueryKey,
@@ -63,7 +62,6 @@ pub(crate) struct Device {
     pub(crate) earlier: Arc<Notify>,
     /// Ends the pauses between bulk leasequeries that failed.
     pub(crate) server_is_back: Rc<Notify>,
-    output: ConcentratorOutput,
     querier: UdpQuerier,
     authenticator: Option<Authenticator>,
     /// The address to which servers answer leasequeries.
@@ -106,7 +104,6 @@ impl Device {
             server_socket,
             earlier: Arc::new(Notify::new()),
             server_is_back: Rc::default(),
-            output: ConcentratorOutput::default(),
             giaddr,
             asked: BTreeMap::new(),
             waiting: Vec::new(),
@@ -118,12 +115,12 @@ impl Device {
 
     /// Handles an event. Its actions wait for [`Device::carry_out`], so that those of several
     /// events run together.
-    pub(crate) fn take(&mut self, event: ConcentratorEvent<'_>) {
-        self.concentrator.handle(boot_time(), event, &mut self.output);
+    pub(crate) fn take(&mut self, event: Event<'_, V4>) {
+        self.concentrator.handle(boot_time(), event);
     }
 
     /// Handles an event and carries out its actions.
-    pub(crate) fn handle(&mut self, event: ConcentratorEvent<'_>) {
+    pub(crate) fn handle(&mut self, event: Event<'_, V4>) {
         self.take(event);
         self.carry_out();
     }
@@ -174,14 +171,9 @@ impl Device {
         self.wakes_at = next;
     }
 
-    /// Returns the combined answer if no server could be queried.
-    fn all_silent(&self) -> JointAnswer {
-        JointAnswer { silent_len: self.settings.servers.len(), ..JointAnswer::default() }
-    }
-
     /// Queries all servers. Returns false if too many queries are open.
     fn ask(&mut self, address: SubscriberAddress) -> bool {
-        let vpn = self.concentrator.vpn_name(address.vpn);
+        let vpn = self.concentrator.vpns.name(address.vpn);
         let query = query_about(address.ip, vpn);
         match self.querier.ask(querier_time(boot_time()), query) {
             Ok(id) => {
@@ -228,13 +220,12 @@ impl Device {
                     answer: ServerAnswer::Known { record, .. },
                     ..
                 } => {
-                    let vpn = self.asked.get(&query).map_or(VpnIndex::default(), |asked| asked.vpn);
-                    let record = self.lease_record(server.0.into(), &record, vpn, clocks);
-                    self.take(ConcentratorEvent::ServerAnswered);
-                    self.take(ConcentratorEvent::Records(record.into_iter().collect()));
+                    let Some(&key) = self.asked.get(&query) else { continue };
+                    let record = self.lease_record(server.0.into(), &record, key.vpn, clocks);
+                    self.take(Event::Answer { key, records: record.into_iter().collect() });
                 }
                 QuerierOutput::Answer { answer: ServerAnswer::Unknown, .. } => {
-                    self.take(ConcentratorEvent::ServerAnswered);
+                    self.take(Event::ServerAnswered);
                 }
                 QuerierOutput::Answer { .. } => {}
                 QuerierOutput::Finished { id, answers, .. } => self.finished(id, answers, clocks),
@@ -244,19 +235,19 @@ impl Device {
 
     fn finished(&mut self, id: QueryId, answers: Answers, clocks: Clocks) {
         let Some(address) = self.asked.remove(&id) else { return };
-        let mut answer = JointAnswer::default();
+        let mut answer = JointAnswer { is_complete: true, ..JointAnswer::default() };
         for (server, one) in answers.iter().enumerate() {
             match one {
                 ServerAnswer::Known { record, .. } => {
                     let lease = self.lease_record(server, record, address.vpn, clocks);
                     answer.managed_by.add(ServerSet::of(server));
-                    answer.is_leased |= lease.is_some_and(|l| l.is_leased && l.ends > clocks.boot);
+                    answer.records.extend(lease);
                 }
                 ServerAnswer::Unknown => {}
-                ServerAnswer::Missing(_) => answer.silent_len += 1,
+                ServerAnswer::Missing(_) => answer.is_complete = false,
             }
         }
-        self.take(ConcentratorEvent::Answered { address, answer });
+        self.take(Event::QueryEnded { key: address, answer });
         let waiting = std::mem::take(&mut self.waiting);
         for (asked, sender) in waiting {
             match asked == address {
@@ -276,14 +267,14 @@ impl Device {
         is_new: bool,
     ) -> Vec<SubscriberAddress> {
         let (server, clocks) = (self.settings.server_at(*server.ip()), Clocks::now());
-        let relay_id = Some(self.concentrator.relay_id()).filter(|_| !is_new);
+        let relay_id = Some(self.concentrator.agent.relay_id()).filter(|_| !is_new);
         let records = records.iter().filter_map(|record| {
             let vpn = self.concentrator.vpns.of_option(record.option(OptionCode::VSS))?;
             lease_record(server, record, vpn, relay_id, clocks)
         });
         let records: Vec<ServerRecord> = records.collect();
         let addresses = records.iter().map(|record| record.address).collect();
-        self.handle(ConcentratorEvent::Records(records));
+        self.handle(Event::Records(records));
         addresses
     }
 
@@ -295,7 +286,7 @@ impl Device {
         vpn: VpnIndex,
         clocks: Clocks,
     ) -> Option<ServerRecord> {
-        let relay_id = Some(self.concentrator.relay_id()).filter(|_| !self.is_new);
+        let relay_id = Some(self.concentrator.agent.relay_id()).filter(|_| !self.is_new);
         lease_record(ServerSet::of(server), record, vpn, relay_id, clocks)
     }
 
@@ -309,10 +300,10 @@ impl Device {
 
     /// Sets the addresses of the interfaces, also in the kernel's table.
     pub(crate) fn set_links(&mut self, links: Vec<(InterfaceIndex, LinkAddresses)>) {
-        self.take(ConcentratorEvent::LinksChanged(links));
+        self.take(Event::LinksChanged(links));
         let settings = Arc::clone(&self.settings);
         // Answers to the address of a standby would reach the other machine.
-        let links = settings.all_interfaces().map(|(index, _)| self.concentrator.link(index));
+        let links = settings.all_interfaces().map(|(index, _)| self.concentrator.agent.link(index));
         let mut gateways = links.filter(|link| !link.is_standby).filter_map(|link| link.gateway);
         let giaddr = settings.address.or(gateways.next()).unwrap_or(Ipv4Addr::UNSPECIFIED);
         drop(gateways);
@@ -320,7 +311,7 @@ impl Device {
             self.giaddr = giaddr;
             self.querier = new_querier(&settings, giaddr, self.authenticator.clone());
             for address in std::mem::take(&mut self.asked).into_values() {
-                self.take(ConcentratorEvent::Answered { address, answer: self.all_silent() });
+                self.take(Event::QueryEnded { key: address, answer: JointAnswer::default() });
             }
         }
         self.load_kernel();
@@ -333,8 +324,11 @@ impl Device {
         let dhcp_to = self.settings.servers.iter().map(|server| *server.ip()).collect();
         let mut relay: Vec<Ipv4Addr> = self.settings.address.into_iter().collect();
         for (interface, _) in self.settings.all_interfaces() {
-            let link = self.concentrator.link(interface);
-            networks.entry(self.concentrator.vpn_of(interface)).or_default().extend(&link.networks);
+            let link = self.concentrator.agent.link(interface);
+            networks
+                .entry(self.concentrator.vpns.of_interface(interface))
+                .or_default()
+                .extend(&link.networks);
             relay.extend(link.gateway);
         }
         for networks in networks.values_mut() {
@@ -346,7 +340,7 @@ impl Device {
         let own: BTreeSet<Ipv4Addr> = self.own.iter().chain(&relay).copied().collect();
         let (own, vlans) = (Vec::from_iter(own), self.vlans.clone());
         let site = Site { networks, vlans, relay, own, dhcp_to };
-        let all = self.concentrator.subscribers().all_passing();
+        let all = V4::all_entries(&self.concentrator);
         self.send_to_kernel(Job::Load { site, all });
     }
 
@@ -390,12 +384,30 @@ impl Device {
 
     /// True while all packets are permitted.
     pub(crate) fn is_open(&self) -> bool {
-        self.kernel_fault().is_some() || self.concentrator.recovery().is_open()
+        self.kernel_fault().is_some() || self.concentrator.recovery.is_open()
     }
 
-    fn log(&self, report: &OperatorReport) {
+    fn set_open(&self, is_open: bool) {
+        self.send_to_kernel(Job::SetOpen(is_open));
+        match is_open {
+            true => tracing::warn!(
+                event = "guard_opened",
+                "no server has responded since startup, and there was no saved subscriber table: \
+                 all packets are permitted"
+            ),
+            // Nothing is filtered yet. `guard_works_again` follows when the kernel has the table.
+            false if self.kernel_fault().is_some() => {}
+            false => tracing::info!(
+                event = "guard_closed",
+                "a server has responded, so only traffic from subscribers with a lease is now \
+                 permitted"
+            ),
+        }
+    }
+
+    fn log(&self, report: &Report<V4>) {
         match report {
-            OperatorReport::AddressConflict { address, passes, refused } => tracing::warn!(
+            Report::Conflict { key: address, passes, refused } => tracing::warn!(
                 event = "address_conflict",
                 address = %address.ip,
                 passes = %mac_text(passes),
@@ -404,7 +416,7 @@ impl Device {
                  server most recently is allowed to use the address",
                 address.ip
             ),
-            OperatorReport::LeaseMoved { address, hardware, from, to } => tracing::info!(
+            Report::Family(LeaseMoved { address, hardware, from, to }) => tracing::info!(
                 event = "lease_moved",
                 address = %address.ip,
                 mac = %mac_text(hardware),
@@ -412,21 +424,9 @@ impl Device {
                 to = self.settings.interface(*to).name,
                 "a client has renewed its lease on a different interface"
             ),
-            OperatorReport::Opened => tracing::warn!(
-                event = "guard_opened",
-                "no server has responded since startup, and there was no saved subscriber table: \
-                 all packets are permitted"
-            ),
-            // Nothing is filtered yet. `guard_works_again` follows when the kernel has the table.
-            OperatorReport::Closed if self.kernel_fault().is_some() => {}
-            OperatorReport::Closed => tracing::info!(
-                event = "guard_closed",
-                "a server has responded, so only traffic from subscribers with a lease is now \
-                 permitted"
-            ),
-            OperatorReport::Recovered { subscribers_len } => tracing::info!(
+            Report::Recovered { leases_len } => tracing::info!(
                 event = "table_recovered",
-                subscribers = subscribers_len,
+                subscribers = leases_len,
                 "recovered all of this relay agent's leases from a server"
             ),
         }
@@ -450,7 +450,7 @@ impl Relay for Device {
             // Requests were read from the packet socket. A reply is from a subscriber that uses the
             // address of a server.
             if octets.first() == Some(&(Op::BootReply as u8)) {
-                self.concentrator.count_drop(RelayDropReason::UnknownServer);
+                self.concentrator.counters.count(Err(RelayDropReason::UnknownServer));
             }
             return;
         }
@@ -465,42 +465,34 @@ impl Relay for Device {
                 return;
             }
         }
-        self.take(ConcentratorEvent::ServerMessage { source, octets });
+        self.take(Event::ServerMessage { source: *source.ip(), octets });
     }
 
     fn carry_out(&mut self) {
-        let mut output = std::mem::take(&mut self.output);
         let (mut to_servers, mut not_asked) = (Vec::new(), Vec::new());
         // A reply behind a change of the kernel's table waits for the kernel.
-        let mut held: Option<(Vec<GuardChange>, Vec<HeldReply>)> = None;
-        for action in output.actions.drain(..) {
+        let changes = V4::take_changes(&mut self.concentrator);
+        let mut held =
+            (self.kernel.is_some() && !changes.is_empty()).then_some((changes, Vec::new()));
+        for action in self.concentrator.take_actions() {
             match action {
-                ConcentratorAction::SendToServers(range) => to_servers.push(range),
-                ConcentratorAction::SendToClient { to, message } => {
-                    let octets = &output.octets[message];
-                    match &mut held {
-                        Some((_, replies)) => {
-                            replies.push(HeldReply { to, octets: octets.to_vec() });
-                        }
-                        None => self.sockets.send(to, octets),
-                    }
-                }
-                ConcentratorAction::ChangeGuard(changes) if self.kernel.is_some() => {
-                    held.get_or_insert_default().0.extend(changes);
-                }
-                ConcentratorAction::ChangeGuard(_) => {}
-                ConcentratorAction::LoadGuard => self.load_kernel(),
-                ConcentratorAction::SetOpen(is_open) => self.send_to_kernel(Job::SetOpen(is_open)),
-                ConcentratorAction::Ask(address) if !self.ask(address) => not_asked.push(address),
-                ConcentratorAction::Ask(_) => {}
-                ConcentratorAction::RestartQueries => {
+                Action::SendToServers(octets) => to_servers.push(octets),
+                Action::SendToClient(reply) => match &mut held {
+                    Some((_, replies)) => replies.push(reply),
+                    None => self.sockets.send(reply.to, &reply.octets),
+                },
+                Action::LoadGuard => self.load_kernel(),
+                Action::SetOpen(is_open) => self.set_open(is_open),
+                Action::Ask(address) if !self.ask(address) => not_asked.push(address),
+                Action::Ask(_) => {}
+                Action::RestartQueries => {
                     self.querier =
                         new_querier(&self.settings, self.giaddr, self.authenticator.clone());
                     self.asked.clear();
                     self.waiting.clear();
                     self.server_is_back.notify_waiters();
                 }
-                ConcentratorAction::Report(report) => self.log(&report),
+                Action::Report(report) => self.log(&report),
             }
         }
         if let Some((changes, replies)) = held {
@@ -510,15 +502,13 @@ impl Relay for Device {
             let now = boot_time();
             self.servers.iter_mut().for_each(|health| health.asked(now));
         }
-        let messages = to_servers.iter().map(|range| &output.octets[range.clone()]);
+        let messages = to_servers.iter().map(Vec::as_slice);
         for _ in 0..self.server_socket.send_to_all(messages, &self.settings.servers) {
-            self.concentrator.count_drop(RelayDropReason::NotSent);
+            self.concentrator.counters.count(Err(RelayDropReason::NotSent));
         }
-        output.clear();
-        self.output = output;
         for address in not_asked {
             // Without this event, the query would stay open, and block all later ones.
-            self.take(ConcentratorEvent::Answered { address, answer: self.all_silent() });
+            self.take(Event::QueryEnded { key: address, answer: JointAnswer::default() });
         }
         self.plan_wake();
     }
@@ -534,7 +524,7 @@ impl Relay for Device {
     }
 
     fn wake(&mut self) {
-        self.take(ConcentratorEvent::Timer);
+        self.take(Event::Timer);
         self.carry_out();
         self.poll_querier();
         self.carry_out();

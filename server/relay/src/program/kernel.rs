@@ -6,7 +6,7 @@
 //! subscribers keep their service.
 
 use crate::settings::GuardMode;
-use crate::subscribers::VpnIndex;
+use crate::vpns::VpnIndex;
 use server_guard::{GuardError, GuardedInterface, InterfaceName};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::thread::{self, JoinHandle};

@@ -1,9 +1,11 @@
 //! The filter, routes and neighbour entries for IPv4, as the thread of `kernel` changes them.
 
-use crate::program::access_sockets::{AccessSockets, HeldReply};
+use crate::program::access_sockets::AccessSockets;
 use crate::program::kernel::{KernelInterface, SUBSCRIBERS_MAX, Tables, guarded};
 use crate::settings::{AttachedNetwork, GuardMode};
-use crate::subscribers::{GuardChange, VpnIndex};
+use crate::v4::concentrator::Reply;
+use crate::v4::subscribers::GuardChange;
+use crate::vpns::VpnIndex;
 use server_guard::{
     GuardCounters, GuardError, HostRoutes, KernelTable, PacketSource, Ruleset, SourceChange, Vlan,
 };
@@ -33,7 +35,7 @@ pub(crate) struct Tables4 {
 impl Tables for Tables4 {
     type Site = Site;
     type Change = GuardChange;
-    type Reply = HeldReply;
+    type Reply = Reply;
     type Counters = GuardCounters;
 
     fn change(&mut self, changes: &[GuardChange]) -> Result<(), GuardError> {
@@ -78,7 +80,7 @@ impl Tables for Tables4 {
         failed.map_or(Ok(()), Err)
     }
 
-    fn send(&self, reply: HeldReply) {
+    fn send(&self, reply: Reply) {
         self.sockets.send(reply.to, &reply.octets);
     }
 

@@ -6,11 +6,10 @@
 //! queried. For DHCPv6 these are RFC 7653 and RFC 5460.
 
 use crate::boot_time::BootTime;
-use crate::event::ConcentratorEvent;
 use crate::program::clock::boot_time;
 use crate::program::device::Device;
-use crate::subscribers::SubscriberAddress;
-use crate::sweep::COMPARE_EVERY;
+use crate::tracking::{COMPARE_EVERY, Event};
+use crate::v4::subscribers::SubscriberAddress;
 use server_requestor::{
     ConnectionNotice, Plan, Protocol, Query, QueryEvent, QueryFormat, QueryKey, QueryMode,
     QueryOutcome, QueryVpn, Record, ServerReport, collect, follow,
@@ -42,7 +41,7 @@ pub(crate) enum Scope {
     Predecessor,
 }
 
-/// A step of the recovery. The variants mean the same as those of [`ConcentratorEvent`].
+/// A step of the recovery. The variants mean the same as those of [`Event`].
 pub(crate) enum Progress<K> {
     AllRecordsReceived,
     NamedBySome(Vec<K>),
@@ -275,14 +274,14 @@ impl Requestor<QueryFormat> for Device {
         let (mode, key) = match scope {
             Scope::Changes => (QueryMode::Active, QueryKey::Everything),
             Scope::Own => {
-                (QueryMode::Bulk, QueryKey::RelayId(self.concentrator.relay_id().to_vec()))
+                (QueryMode::Bulk, QueryKey::RelayId(self.concentrator.agent.relay_id().to_vec()))
             }
             // No server has leases with a new relay-id.
             Scope::Predecessor if self.is_new => (QueryMode::Bulk, QueryKey::Everything),
             Scope::Predecessor => return Vec::new(),
         };
         let server = SocketAddrV4::new(*server.ip(), self.settings.leasequery.tcp_port);
-        let has_vpns = self.concentrator.vpns().count() > 1;
+        let has_vpns = self.concentrator.vpns.all().count() > 1;
         let vpn = if has_vpns { QueryVpn::All } else { QueryVpn::Global };
         let mut plan = Plan::new(mode, &[server], vec![Query { vpn, ..Query::from(key) }]);
         plan.format.dialect = self.settings.leasequery.dialect;
@@ -303,10 +302,10 @@ impl Requestor<QueryFormat> for Device {
 
     fn progress(&mut self, progress: Progress<Self::Key>) {
         self.handle(match progress {
-            Progress::AllRecordsReceived => ConcentratorEvent::AllRecordsReceived,
-            Progress::NamedBySome(addresses) => ConcentratorEvent::NamedBySome(addresses),
-            Progress::NoBulkLeasequery => ConcentratorEvent::NoBulkLeasequery,
-            Progress::Followed(is_followed) => ConcentratorEvent::Followed(is_followed),
+            Progress::AllRecordsReceived => Event::AllRecordsReceived,
+            Progress::NamedBySome(addresses) => Event::NamedBySome(addresses),
+            Progress::NoBulkLeasequery => Event::NoBulkLeasequery,
+            Progress::Followed(is_followed) => Event::Followed(is_followed),
         });
     }
 

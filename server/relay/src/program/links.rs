@@ -1,13 +1,15 @@
 //! Follows the access interfaces: their addresses, and whether they exist.
 
-use crate::agent::LinkAddresses;
-use crate::event::ConcentratorEvent;
 use crate::program::access_socket::AccessSocket;
 use crate::program::access_sockets::OpenSocket;
+use crate::program::clock::boot_time;
 use crate::program::device::Device;
 use crate::program::tasks::{Relay, receive};
 use crate::program::v6;
 use crate::settings::{AttachedNetwork, ConcentratorSettings, InterfaceIndex};
+use crate::tracking::{Event, Sender};
+use crate::v4::agent::LinkAddresses;
+use crate::v4::concentrator::Request;
 use nix::errno::Errno;
 use server_guard::{GuardError, Vlan};
 use server_link::{Interface, Wanted, frame, interfaces};
@@ -179,18 +181,17 @@ pub(crate) fn take(device: &mut Device, interface: InterfaceIndex, sender: [u8; 
     let Some(datagram) = frame::read(packet) else { return };
     let (source, to, octets) = (*datagram.source.ip(), datagram.destination, datagram.octets);
     if to.port() == BOOTP_PORT_CLIENT {
-        return device.take(ConcentratorEvent::PassingReply { interface, source, octets });
+        return device.concentrator.passing_reply(boot_time(), interface, source, octets);
     }
-    let is_ours = device.concentrator.link(interface).gateway == Some(*to.ip())
+    let is_ours = device.concentrator.agent.link(interface).gateway == Some(*to.ip())
         || device.settings.address == Some(*to.ip());
     if to.ip().is_broadcast() || is_ours {
         let is_unicast = is_ours;
-        return device.take(ConcentratorEvent::ClientMessage {
-            interface,
-            sender,
+        return device.take(Event::ClientMessage(Request {
+            sender: Sender { interface, hardware: sender },
             is_unicast,
             octets,
-        });
+        }));
     }
     // The message goes directly to a server.
     if let Ok(message) = Message::decode(octets)
@@ -198,10 +199,6 @@ pub(crate) fn take(device: &mut Device, interface: InterfaceIndex, sender: [u8; 
         && message.header.chaddr() == sender
         && message.header.ciaddr == source
     {
-        device.take(ConcentratorEvent::PassingRelease {
-            interface,
-            address: source,
-            hardware: sender,
-        });
+        device.concentrator.release(boot_time(), Sender { interface, hardware: sender }, source);
     }
 }

@@ -5,7 +5,7 @@ use crate::program::device::Device;
 use crate::program::kernel::Job;
 use crate::program::tasks::pause_after_failed_accept;
 use crate::program::v6;
-use crate::subscribers::SubscriberState;
+use crate::tracking::SubscriberState;
 use metrics::{counter, describe_counter, describe_gauge, gauge};
 use metrics_exporter_prometheus::{BuildError, PrometheusBuilder, PrometheusHandle};
 use server_guard::GuardCounters;
@@ -78,7 +78,7 @@ async fn update(device: &Rc<RefCell<Device>>) {
     let device = device.borrow();
     let concentrator = &device.concentrator;
     let mut by_state = [("leased", 0u32), ("doubtful", 0), ("static", 0)];
-    for (_, subscriber) in concentrator.subscribers().iter() {
+    for (_, subscriber) in concentrator.leases.iter() {
         let state = match subscriber.state {
             SubscriberState::Leased => 0,
             SubscriberState::Doubtful(_) => 1,
@@ -89,7 +89,7 @@ async fn update(device: &Rc<RefCell<Device>>) {
     for (state, count) in by_state {
         gauge!("leasehold_relay_subscribers", "state" => state).set(count);
     }
-    let found = concentrator.counters();
+    let found = &concentrator.counters;
     counter!("leasehold_relay_messages_total").absolute(found.relayed);
     for reason in RelayDropReason::ALL {
         let count = found.dropped.get(&reason).copied().unwrap_or_default();
@@ -112,7 +112,7 @@ async fn update(device: &Rc<RefCell<Device>>) {
         gauge!("leasehold_relay_server_silent", "server" => server).set(is_silent);
     }
     gauge!("leasehold_relay_open").set(f64::from(u8::from(device.is_open())));
-    let is_complete = concentrator.recovery().is_complete();
+    let is_complete = concentrator.recovery.is_complete();
     gauge!("leasehold_relay_recovered").set(f64::from(u8::from(is_complete)));
 }
 

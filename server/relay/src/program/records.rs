@@ -1,9 +1,10 @@
 //! Converts records of servers for the concentrator.
 
-use crate::merging::ServerRecord;
 use crate::program::clock::Clocks;
 use crate::settings::ServerSet;
-use crate::subscribers::{SubscriberAddress, VpnIndex};
+use crate::v4::merging::ServerRecord;
+use crate::v4::subscribers::SubscriberAddress;
+use crate::vpns::VpnIndex;
 use server_link::EthernetAddress;
 use server_requestor::{Record, RecordState};
 use server_wire::DhcpState;

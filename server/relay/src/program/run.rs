@@ -1,8 +1,6 @@
 //! Starts the concentrator, and ends it.
 
 use crate::boot_time::BootTime;
-use crate::concentrator::Concentrator;
-use crate::event::ConcentratorEvent;
 use crate::program::access_sockets::AccessSockets;
 use crate::program::clock::{Clocks, boot_time};
 use crate::program::device::{Device, mac_text};
@@ -14,8 +12,10 @@ use crate::program::state_dir::{StateDir, table_of};
 use crate::program::tasks::{Relay, receive_from_servers, wake_in_time};
 use crate::program::{control, descriptors, leasequery, links, metrics, secret, v6};
 use crate::settings::{ConcentratorSettings, GuardMode};
-use crate::subscribers::{Subscriber, SubscriberAddress, SubscriberState, VpnIndex};
-use crate::vpns::Vpns;
+use crate::tracking::{Event, Sender, SubscriberState, Table};
+use crate::v4::concentrator::Concentrator;
+use crate::v4::subscribers::{Subscriber, SubscriberAddress};
+use crate::vpns::{VpnIndex, Vpns};
 use anyhow::{Context, Result};
 use sd_notify::NotifyState;
 use server_guard::{
@@ -299,7 +299,7 @@ fn take_notice(device: &Rc<RefCell<Device>>, notice: ThreadNotice) {
                     // The table for IPv6 reports to another group.
                     PacketReport::Refused6(_) => continue,
                     PacketReport::UnknownDestination(address) => {
-                        device.take(ConcentratorEvent::UnknownDestination(address));
+                        device.concentrator.unknown_destination(boot_time(), address);
                         continue;
                     }
                 };
@@ -307,7 +307,10 @@ fn take_notice(device: &Rc<RefCell<Device>>, notice: ThreadNotice) {
                 let found = settings.all_interfaces().find(|(_, found)| found.name == name);
                 if let Some((interface, _)) = found {
                     let (address, hardware) = (source.address, source.hardware);
-                    device.take(ConcentratorEvent::RefusedSource { interface, address, hardware });
+                    device.take(Event::RefusedSource {
+                        sender: Sender { interface, hardware },
+                        address,
+                    });
                     tracing::debug!(event = "packet_refused", %address, mac = mac_text(&hardware));
                 }
             }

@@ -3,10 +3,12 @@
 //! All files are replaced atomically, so a crash leaves either the old or the new one.
 
 use crate::boot_time::BootTime;
-use crate::concentrator::Concentrator;
 use crate::program::clock::Clocks;
 use crate::settings::{ConcentratorSettings, InterfaceIndex};
-use crate::subscribers::{Subscriber, SubscriberAddress, SubscriberState, VpnIndex};
+use crate::tracking::SubscriberState;
+use crate::v4::concentrator::Concentrator;
+use crate::v4::subscribers::{Subscriber, SubscriberAddress};
+use crate::vpns::VpnIndex;
 use anyhow::{Context, Result, bail};
 use rustls::crypto::SecureRandom;
 use serde::{Deserialize, Serialize};
@@ -176,7 +178,7 @@ pub(crate) fn table_of(
     clocks: Clocks,
 ) -> String {
     let mut text = String::new();
-    for (address, subscriber) in concentrator.subscribers().iter() {
+    for (address, subscriber) in concentrator.leases.iter() {
         let Some(interface) = subscriber.interface else { continue };
         if subscriber.state == SubscriberState::Static {
             continue;
@@ -184,7 +186,7 @@ pub(crate) fn table_of(
         let ends = (subscriber.ends != BootTime::NEVER).then(|| clocks.unix_of(subscriber.ends));
         let line = SubscriberLine {
             address: address.ip,
-            vpn: concentrator.vpn_name(address.vpn).map(str::to_owned),
+            vpn: concentrator.vpns.name(address.vpn).map(str::to_owned),
             mac: hex(&subscriber.hardware),
             interface: settings.interface(interface).name.clone(),
             client_id: subscriber.client_id.as_deref().map(hex),
@@ -213,7 +215,7 @@ pub(crate) fn octets_of(digits: &str) -> Option<Vec<u8>> {
 mod tests {
     use super::*;
     use crate::fixture::{self, mac};
-    use crate::test_device::{Device, GIVEN, SUB0, global};
+    use crate::v4::test_device::{Device, GIVEN, SUB0, global};
 
     // proves [D-15] [Z-10]
     #[test]

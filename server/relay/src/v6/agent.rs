@@ -3,11 +3,11 @@
 
 use super::answers::Location;
 use super::leases::Attachment;
-use crate::address_queries::Sender;
-use crate::agent::VPN_NAME;
 use crate::circuits::Circuits;
 use crate::drop_reason::RelayDropReason;
 use crate::settings::{ConcentratorSettings, InterfaceIndex};
+use crate::tracking::Sender;
+use crate::vpns::VPN_NAME;
 use server_guard::Ipv6Prefix;
 use server_link::EthernetAddress;
 use server_wire::v6::{

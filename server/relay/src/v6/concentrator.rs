@@ -1,18 +1,16 @@
-//! The state of the concentrator for IPv6, its timers, and the packets that the guard refuses.
+//! DHCPv6 as a [`Family`]: the start, and the packets that the guard refuses.
 
-use super::agent::Agent6;
+use super::agent::{Agent6, Link6, Request6};
+use super::answers::ServerRecord6;
 use super::exchanges::Exchanges;
 use super::leases::{Attachment, KernelChange, KernelEntry, Lease6, Leases6, VpnPrefix};
-use crate::address_queries::{AddressQueries, Sender};
 use crate::boot_time::BootTime;
-use crate::concentrator::{FOUND_KEPT, LOAD_GUARD_EVERY};
-use crate::counters::Counters;
-use crate::endings::Endings;
-use crate::recovery::{FilterChange, Recovery};
-use crate::refusals::{PacketRefusal, PacketRefusals, RefusalReason};
-use crate::settings::{ConcentratorSettings, GuardMode, InterfaceIndex};
-use crate::subscribers::SubscriberState;
-use crate::vpns::Vpns;
+use crate::drop_reason::RelayDropReason;
+use crate::settings::{ConcentratorSettings, GuardMode, InterfaceIndex, ServerSet};
+use crate::tracking::refusals::{PacketRefusal, RefusalReason};
+use crate::tracking::{
+    FOUND_KEPT, Family, JointAnswer, LOAD_GUARD_EVERY, Sender, SubscriberState, Tracker,
+};
 use server_guard::Ipv6Prefix;
 use server_link::EthernetAddress;
 use std::net::{Ipv6Addr, SocketAddrV6};
@@ -35,44 +33,23 @@ pub(crate) struct Reply6 {
     pub(crate) octets: Vec<u8>,
 }
 
-/// An action for the program. The kernel must get [`Leases6::take_changes`] first.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Action6 {
-    SendToServers(Vec<u8>),
-    SendToClient(Reply6),
-    /// Give the kernel the whole table again, because it refuses a permitted subscriber.
-    LoadGuard,
-    /// Permit all packets, or filter them again.
-    SetOpen(bool),
-    /// Query all servers about the first address of this prefix.
-    Ask(VpnPrefix),
-    /// End the pauses between bulk leasequeries, because a server is back.
-    RestartQueries,
-    /// Tell the operator that the first server has sent all its records.
-    ReportRecovered,
-    /// Tell the operator that a prefix gets no route, because of a limit.
-    ReportLimit(Ipv6Prefix, Lease6),
+/// A prefix gets no route, because of a limit.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct PrefixLimit {
+    pub(crate) prefix: Ipv6Prefix,
+    pub(crate) lease: Lease6,
 }
 
-/// The access concentrator for IPv6, without its sockets.
-#[derive(Debug)]
-pub(crate) struct Concentrator6 {
-    pub(crate) settings: Arc<ConcentratorSettings>,
-    pub(crate) vpns: Vpns,
-    pub(crate) agent: Agent6,
-    pub(crate) leases: Leases6,
-    pub(crate) recovery: Recovery<VpnPrefix>,
-    pub(crate) refusals: PacketRefusals<VpnPrefix>,
-    pub(crate) counters: Counters,
-    /// The actions that the program has not taken yet.
-    pub(crate) actions: Vec<Action6>,
+/// The address family IPv6.
+#[derive(Debug, Default)]
+pub(crate) struct V6 {
     pub(super) exchanges: Exchanges,
-    pub(super) endings: Endings<VpnPrefix>,
-    pub(super) queries: AddressQueries<VpnPrefix>,
-    /// The earliest times of the next [`Action6::ReportLimit`] and [`Action6::LoadGuard`].
-    pub(super) limit_report_from: BootTime,
-    guard_load_from: BootTime,
+    /// The earliest time of the next [`PrefixLimit`].
+    pub(super) limit_report_from: Option<BootTime>,
 }
+
+/// The access concentrator for IPv6.
+pub(crate) type Concentrator6 = Tracker<V6>;
 
 impl Concentrator6 {
     /// Starts with the leases of an earlier run. Of overlapping ones, the last counts.
@@ -83,7 +60,11 @@ impl Concentrator6 {
         found: Vec<(Ipv6Prefix, Lease6)>,
     ) -> Concentrator6 {
         let filters = settings.interfaces.iter().any(|it| it.ipv6.guard == GuardMode::Filter);
-        let may_open = filters && found.is_empty() && settings.guard.opens_without_server;
+        let agent = Agent6::new(Arc::clone(&settings), relay_id);
+        let mut tracker =
+            Self::empty(Arc::clone(&settings), agent, now, filters && found.is_empty());
+        // The packets that arrive during the recovery must not delay it.
+        tracker.guard_load_from = now.plus(LOAD_GUARD_EVERY);
         let found = found.into_iter().map(|(prefix, lease)| {
             let until = match lease.ends {
                 BootTime::NEVER => now.plus(FOUND_KEPT),
@@ -94,115 +75,16 @@ impl Concentrator6 {
         let fixed = static_hosts(&settings).map(|(prefix, at)| {
             (prefix, Lease6 { state: SubscriberState::Static, ..Lease6::at(at) })
         });
-        let (vpns, mut leases) = (Vpns::of(&settings), Leases6::default());
         for (prefix, lease) in found.chain(fixed) {
-            leases.insert(VpnPrefix { vpn: vpns.of_interface(lease.at.interface), prefix }, lease);
+            tracker.leases.insert(tracker.key(lease.at.interface, prefix), lease);
         }
-        leases.expire(now);
-        Concentrator6 {
-            agent: Agent6::new(Arc::clone(&settings), relay_id),
-            settings,
-            vpns,
-            leases,
-            recovery: Recovery::new(now, may_open),
-            refusals: PacketRefusals::default(),
-            counters: Counters::default(),
-            actions: Vec::new(),
-            exchanges: Exchanges::default(),
-            endings: Endings::default(),
-            queries: AddressQueries::default(),
-            limit_report_from: now,
-            // The packets that arrive during the recovery must not delay it.
-            guard_load_from: now.plus(LOAD_GUARD_EVERY),
-        }
+        tracker.leases.expire(now);
+        tracker
     }
 
     /// Returns a prefix in the VPN of an interface.
     pub(crate) fn key(&self, interface: InterfaceIndex, prefix: Ipv6Prefix) -> VpnPrefix {
         VpnPrefix { vpn: self.vpns.of_interface(interface), prefix }
-    }
-
-    /// Returns the changes that fill an empty kernel. The table has each address once, but a static
-    /// host may have the same link-local address on many interfaces.
-    pub(crate) fn all_entries(&self) -> Vec<KernelChange> {
-        let repeated = static_hosts(&self.settings)
-            .filter(|(prefix, _)| prefix.address().is_unicast_link_local())
-            .map(|(prefix, at)| (self.key(at.interface, prefix), at))
-            .filter(|(key, at)| self.leases.get(*key).is_none_or(|held| held.at != *at));
-        let mut all = self.leases.all_entries();
-        all.extend(repeated.map(|(key, at)| (KernelEntry::Lease(key, at), true)));
-        all
-    }
-
-    /// Returns the time at which [`Concentrator6::timer`] is due.
-    pub(crate) fn next_wake(&self) -> Option<BootTime> {
-        [self.leases.next_end(), self.queries.next_wake(), self.recovery.next_wake()]
-            .into_iter()
-            .flatten()
-            .min()
-    }
-
-    /// Does everything that is due.
-    pub(crate) fn timer(&mut self, now: BootTime) {
-        self.leases.expire(now);
-        let change = self.recovery.change_if_due(now);
-        self.actions.extend(change.map(|change| Action6::SetOpen(change == FilterChange::Open)));
-        for (key, _) in self.recovery.take_held(now) {
-            if self.leases.overlapping(key).next().is_none() {
-                self.ask(now, key);
-            }
-        }
-        while let Some(key) = self.queries.pop_planned(now) {
-            self.queries.clear_negative(key);
-            self.ask(now, key);
-        }
-    }
-
-    /// Queries all servers, unless that happened a short time ago.
-    pub(super) fn ask(&mut self, now: BootTime, key: VpnPrefix) {
-        if self.queries.begin(key, None, now) {
-            self.counters.asked += 1;
-            self.actions.push(Action6::Ask(key));
-        }
-    }
-
-    /// Handles a packet that the guard has refused.
-    pub(crate) fn refused_source(&mut self, now: BootTime, sender: Sender, source: Ipv6Addr) {
-        let address = self.key(sender.interface, source.into());
-        let query = self.query_for(sender.interface, source);
-        let holder = self.leases.overlapping(address).next().map(|(key, it)| (key, it.clone()));
-        let reason = match holder {
-            None if query.is_none() => RefusalReason::Foreign,
-            None => RefusalReason::NoLease,
-            Some((key, mut lease)) => match (
-                lease.at.interface == sender.interface,
-                lease.at.hardware.map(|it| it == sender.hardware),
-            ) {
-                // The relay data had no option 79.
-                (true, None) => {
-                    lease.at.hardware = Some(sender.hardware);
-                    return self.leases.insert(key, lease);
-                }
-                (true, Some(true)) => return self.holder_refused(now),
-                _ if matches!(lease.state, SubscriberState::Doubtful(_)) => RefusalReason::NoLease,
-                (false, Some(true)) => RefusalReason::OtherInterface,
-                _ => RefusalReason::OtherClient,
-            },
-        };
-        self.refusals.add(PacketRefusal { at: now, address, sender, reason });
-        match query.filter(|_| reason == RefusalReason::NoLease) {
-            Some(key) if self.recovery.holds(now) => self.recovery.hold(key, sender),
-            Some(key) => self.ask(now, key),
-            None => {}
-        }
-    }
-
-    /// Usually the packet arrived before the kernel had its lease. Otherwise its table has a fault.
-    fn holder_refused(&mut self, now: BootTime) {
-        if now >= self.guard_load_from {
-            self.guard_load_from = now.plus(LOAD_GUARD_EVERY);
-            self.actions.push(Action6::LoadGuard);
-        }
     }
 
     /// [Y-11] Returns the subject of the query about a source. `None` if it cannot be leased there.
@@ -218,12 +100,6 @@ impl Concentrator6 {
         is_attached.then(|| self.key(interface, subnet))
     }
 
-    /// Ends a lease, so that no older record of a server restores it.
-    pub(super) fn end(&mut self, at: BootTime, key: VpnPrefix) {
-        self.endings.add(key, at);
-        self.leases.remove(key);
-    }
-
     /// [Z-21] Ends the leases that the operator has selected. Returns their number.
     pub(crate) fn clear(
         &mut self,
@@ -237,6 +113,125 @@ impl Concentrator6 {
             .collect();
         keys.iter().for_each(|key| self.end(now, *key));
         keys.len()
+    }
+}
+
+impl Family for V6 {
+    type Address = Ipv6Addr;
+    type Key = VpnPrefix;
+    type Table = Leases6;
+    type Agent = Agent6;
+    type Link = Link6;
+    type Request<'a> = Request6<'a>;
+    type Reply = Reply6;
+    type Record = ServerRecord6;
+    type Change = KernelChange;
+    type Report = PrefixLimit;
+
+    fn client_message(
+        tracker: &mut Concentrator6,
+        now: BootTime,
+        request: &Request6<'_>,
+    ) -> Result<(), RelayDropReason> {
+        tracker.client_message(now, request)
+    }
+
+    fn server_message(
+        tracker: &mut Concentrator6,
+        now: BootTime,
+        source: Ipv6Addr,
+        octets: &[u8],
+    ) -> Result<(), RelayDropReason> {
+        tracker.server_message(now, source, octets)
+    }
+
+    fn refused_source(
+        tracker: &mut Concentrator6,
+        now: BootTime,
+        sender: Sender,
+        source: Ipv6Addr,
+    ) {
+        let address = tracker.key(sender.interface, source.into());
+        let query = tracker.query_for(sender.interface, source);
+        let holder = tracker.leases.overlapping(address).next().map(|(key, it)| (key, it.clone()));
+        let reason = match holder {
+            None if query.is_none() => RefusalReason::Foreign,
+            None => RefusalReason::NoLease,
+            Some((key, mut lease)) => match (
+                lease.at.interface == sender.interface,
+                lease.at.hardware.map(|it| it == sender.hardware),
+            ) {
+                // The relay data had no option 79.
+                (true, None) => {
+                    lease.at.hardware = Some(sender.hardware);
+                    return tracker.leases.insert(key, lease);
+                }
+                (true, Some(true)) => return tracker.holder_refused(now),
+                _ if lease.state.is_doubtful() => RefusalReason::NoLease,
+                (false, Some(true)) => RefusalReason::OtherInterface,
+                _ => RefusalReason::OtherClient,
+            },
+        };
+        tracker.refuse(PacketRefusal { at: now, address, sender, reason }, query);
+    }
+
+    fn set_links(tracker: &mut Concentrator6, links: Vec<(InterfaceIndex, Link6)>) {
+        for (interface, link) in links {
+            tracker.agent.links[usize::from(interface.0)] = link;
+        }
+    }
+
+    fn merge(
+        tracker: &mut Concentrator6,
+        now: BootTime,
+        record: ServerRecord6,
+        asked: Option<VpnPrefix>,
+    ) {
+        if asked.is_none_or(|key| tracker.counts_in_answer(key, &record)) {
+            tracker.merge(now, &record);
+        }
+    }
+
+    fn denies(
+        tracker: &Concentrator6,
+        now: BootTime,
+        key: VpnPrefix,
+        answer: &JointAnswer<ServerRecord6>,
+    ) -> bool {
+        let Some(held) = tracker.leases.get(key) else { return false };
+        // ISC dhcpd, which has no bulk leasequery, answers NotConfigured for all leases outside its
+        // address pools, including delegated prefixes.
+        let cannot_tell = tracker.sweep.is_running()
+            && answer.is_complete
+            && answer.managed_by == ServerSet::default();
+        let mut active = answer.records.iter().filter(|it| it.key == key && it.ends > Some(now));
+        !cannot_tell && !active.any(|record| held.may_be_of(&record.duid))
+    }
+
+    fn leases_due(tracker: &mut Concentrator6, now: BootTime) {
+        tracker.leases.expire(now);
+    }
+
+    fn probe_key(tracker: &Concentrator6) -> Option<VpnPrefix> {
+        let (first, _) = tracker.settings.all_interfaces().next()?;
+        let server = tracker.settings.servers6.first().map(|server| *server.ip());
+        Some(tracker.key(first, tracker.agent.link_address(first).or(server)?.into()))
+    }
+
+    fn take_changes(tracker: &mut Concentrator6) -> Vec<KernelChange> {
+        tracker.leases.take_changes()
+    }
+
+    /// Returns the changes that fill an empty kernel. The table has each address once, but a static
+    /// host may have the same link-local address on many interfaces.
+    fn all_entries(tracker: &Concentrator6) -> Vec<KernelChange> {
+        let repeated = static_hosts(&tracker.settings)
+            .filter(|(prefix, _)| prefix.address().is_unicast_link_local())
+            .map(|(prefix, at)| (tracker.key(at.interface, prefix), at))
+            .filter(|(key, at)| tracker.leases.get(*key).is_none_or(|held| held.at != *at));
+        let mut all = tracker.leases.all_entries();
+        all.extend(repeated.map(|(key, at)| (KernelEntry::Lease(key, at), true)));
+        all
     }
 }
 

@@ -1,8 +1,8 @@
 //! The senders of recent requests. A Relay-reply names only the client's link-local address, but
 //! the guard needs the hardware address from which the request came.
 
-use crate::address_queries::Sender;
 use crate::boot_time::BootTime;
+use crate::tracking::Sender;
 use server_wire::v6::{Message, RelayLayer};
 use std::collections::HashMap;
 use std::hash::{BuildHasher, RandomState};

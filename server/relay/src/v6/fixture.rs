@@ -1,13 +1,13 @@
 //! A concentrator for IPv6 with a clock and a model of the kernel, for tests and fuzzing.
 
 use super::agent::{Link6, Request6};
-use super::concentrator::{Action6, Concentrator6, Reply6};
+use super::concentrator::{Concentrator6, Reply6};
 use super::leases::{KernelEntry, Lease6};
-use crate::address_queries::Sender;
 use crate::boot_time::BootTime;
 use crate::drop_reason::RelayDropReason;
 use crate::fixture::{self, RELAY_ID, mac};
 use crate::settings::{ConcentratorSettings, GuardMode, InterfaceIndex};
+use crate::tracking::{Action, Event, Sender};
 use server_guard::Ipv6Prefix;
 use server_wire::v6::{PORT_CLIENT, PORT_SERVER, RelayLayers, Writer};
 use std::net::{Ipv6Addr, SocketAddrV6};
@@ -59,7 +59,8 @@ impl TestDevice6 {
                 ([0x2001, 0xdb8, number, 0, 0, 0, 0, 1].into(), 64),
             ],
         };
-        concentrator.agent.links = vec![link(0), link(1)];
+        let links = [0, 1].map(|number| (InterfaceIndex(number), link(number)));
+        concentrator.handle(now, Event::LinksChanged(links.into()));
         TestDevice6 { concentrator, now, kernel: Vec::new() }
     }
 
@@ -67,7 +68,7 @@ impl TestDevice6 {
     pub(crate) fn forward(&mut self, request: Request6<'_>) -> Result<Vec<u8>, RelayDropReason> {
         self.concentrator.client_message(self.now, &request)?;
         match self.concentrator.actions.pop() {
-            Some(Action6::SendToServers(octets)) => Ok(octets),
+            Some(Action::SendToServers(octets)) => Ok(octets),
             other => panic!("{other:?}"),
         }
     }
@@ -83,7 +84,7 @@ impl TestDevice6 {
             written(|writer| layers.write_reply(writer, false, |inner| inner.octets(message)));
         self.concentrator.server_message(self.now, SERVER, &reply)?;
         match self.concentrator.actions.pop() {
-            Some(Action6::SendToClient(reply)) => Ok(reply),
+            Some(Action::SendToClient(reply)) => Ok(reply),
             other => panic!("{other:?}"),
         }
     }

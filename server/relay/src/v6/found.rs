@@ -4,7 +4,7 @@
 //! after a reboot it has nothing.
 
 use super::leases::{Attachment, Lease6};
-use crate::subscribers::SubscriberState;
+use crate::tracking::SubscriberState;
 use server_guard::Ipv6Prefix;
 use std::collections::{BTreeMap, BTreeSet};
 

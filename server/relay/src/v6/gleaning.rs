@@ -4,15 +4,14 @@
 //! A lease that a Reply leaves out stays, because some clients renew each IA by itself.
 
 use super::agent::Request6;
-use super::concentrator::{Action6, Concentrator6, Reply6};
+use super::concentrator::{Concentrator6, PrefixLimit, Reply6};
 use super::exchanges::Exchange;
 use super::leases::{Attachment, Lease6, VpnPrefix};
-use crate::address_queries::Sender;
 use crate::boot_time::BootTime;
 use crate::drop_reason::RelayDropReason;
-use crate::merging::{Order, order};
 use crate::settings::{GuardMode, ServerSet};
-use crate::subscribers::SubscriberState;
+use crate::tracking::order::{Order, order};
+use crate::tracking::{Action, Report, Sender, SubscriberState};
 use server_guard::Ipv6Prefix;
 use server_wire::v6::{
     Ia, IaLease, Message, MessageType, OptionCode, PORT_CLIENT, PORT_SERVER, Packet, RelayLayer,
@@ -43,7 +42,7 @@ impl Concentrator6 {
             }
             Err(_) => {}
         }
-        self.actions.push(Action6::SendToServers(wrapped));
+        self.actions.push(Action::SendToServers(wrapped));
         Ok(())
     }
 
@@ -72,7 +71,7 @@ impl Concentrator6 {
             message.message_type,
             MessageType::SOLICIT | MessageType::REQUEST | MessageType::RENEW | MessageType::REBIND
         );
-        if !self.exchanges.add(now, layer, message, Exchange { sender, may_lease }) {
+        if !self.family.exchanges.add(now, layer, message, Exchange { sender, may_lease }) {
             return Err(RelayDropReason::ForgedSource);
         }
         if ends_leases(message.message_type) {
@@ -108,7 +107,7 @@ impl Concentrator6 {
         // [Z-07] The message inside need not be understood.
         let inner = layer.inner().ok_or(RelayDropReason::Undecodable)?;
         let message = Packet::decode(octets).ok().map(|packet| packet.message);
-        let exchange = message.and_then(|message| self.exchanges.get(&layer, &message));
+        let exchange = message.and_then(|message| self.family.exchanges.get(&layer, &message));
         let peer = layer.header.peer_address;
         let (interface, hardware) = match exchange {
             Some(Exchange { sender, .. }) => (sender.interface, Some(sender.hardware)),
@@ -125,9 +124,7 @@ impl Concentrator6 {
         if self.settings.interface(interface).vpn.is_some() && layer.vss().is_none() {
             return Err(RelayDropReason::VpnIgnored);
         }
-        if self.recovery.server_serves(now) {
-            self.actions.push(Action6::RestartQueries);
-        }
+        self.server_serves(now);
         // [Z-22] No other type changes a lease.
         if let Some(reply) = message.filter(|it| it.message_type == MessageType::REPLY) {
             // Its sender was not checked, or was forgotten in a restart. The client will ask again.
@@ -145,7 +142,7 @@ impl Concentrator6 {
             false => PORT_CLIENT,
         };
         let to = SocketAddrV6::new(peer, port, 0, 0);
-        self.actions.push(Action6::SendToClient(Reply6 {
+        self.actions.push(Action::SendToClient(Reply6 {
             interface,
             to,
             hardware,
@@ -217,13 +214,14 @@ impl Concentrator6 {
             return true;
         }
         if !self.leases.has_room(key, &lease, &self.settings.interface(lease.at.interface).ipv6) {
-            if now >= self.limit_report_from {
-                self.limit_report_from = now.plus(REPORT_LIMIT_EVERY);
-                self.actions.push(Action6::ReportLimit(key.prefix, lease));
+            if Some(now) >= self.family.limit_report_from {
+                self.family.limit_report_from = Some(now.plus(REPORT_LIMIT_EVERY));
+                let report = PrefixLimit { prefix: key.prefix, lease };
+                self.actions.push(Action::Report(Report::Family(report)));
             }
             return false;
         }
-        self.endings.remove(key);
+        self.mark_leased(key);
         self.leases.insert(key, lease);
         true
     }

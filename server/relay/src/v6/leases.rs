@@ -1,13 +1,16 @@
 //! The table of IPv6 addresses and delegated prefixes. No two of one VPN overlap.
 
 use crate::boot_time::BootTime;
-use crate::merging::SAME_TIME;
 use crate::settings::{AccessInterface6, InterfaceIndex, ServerSet};
-use crate::subscribers::{SubscriberState, VpnIndex};
+use crate::tracking::order::SAME_TIME;
+use crate::tracking::{LeaseStatus, SubscriberState, Table};
+use crate::vpns::VpnIndex;
 use server_guard::Ipv6Prefix;
 use server_link::EthernetAddress;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::fmt;
 use std::net::Ipv6Addr;
+use std::ops::Bound::{Excluded, Unbounded};
 use std::sync::Arc;
 
 /// An address or a prefix in its VPN.
@@ -20,6 +23,12 @@ pub(crate) struct VpnPrefix {
 impl VpnPrefix {
     pub(crate) fn covers(self, other: VpnPrefix) -> bool {
         self.vpn == other.vpn && self.prefix.covers(other.prefix)
+    }
+}
+
+impl fmt::Display for VpnPrefix {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.prefix.fmt(formatter)
     }
 }
 
@@ -89,6 +98,11 @@ impl Lease6 {
         self.known_to.add(server);
     }
 
+    fn status(&self) -> LeaseStatus {
+        let Lease6 { state, ends, last_transaction, known_to, .. } = *self;
+        LeaseStatus { state, ends, last_transaction, known_to }
+    }
+
     fn kept_until(&self) -> BootTime {
         match self.state {
             SubscriberState::Doubtful(until) => until,
@@ -125,6 +139,32 @@ pub(crate) struct Leases6 {
     changes: Vec<KernelChange>,
 }
 
+impl Table<VpnPrefix> for Leases6 {
+    fn len(&self) -> usize {
+        self.by_prefix.len()
+    }
+
+    fn covering(&self, key: VpnPrefix) -> Option<LeaseStatus> {
+        let (first, lease) = self.overlapping(key).next()?;
+        first.covers(key).then(|| lease.status())
+    }
+
+    fn after(&self, key: Option<VpnPrefix>) -> impl Iterator<Item = (VpnPrefix, LeaseStatus)> {
+        let range = self.by_prefix.range((key.map_or(Unbounded, Excluded), Unbounded));
+        range.map(|(key, lease)| (*key, lease.status()))
+    }
+
+    fn remove(&mut self, key: VpnPrefix) {
+        if let Some(at) = self.take(key) {
+            self.changes.push((KernelEntry::Lease(key, at), false));
+        }
+    }
+
+    fn next_wake(&self) -> Option<BootTime> {
+        self.by_end.first().map(|(at, _)| *at)
+    }
+}
+
 impl Leases6 {
     pub(crate) fn get(&self, key: VpnPrefix) -> Option<&Lease6> {
         self.by_prefix.get(&key)
@@ -132,10 +172,6 @@ impl Leases6 {
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = (VpnPrefix, &Lease6)> {
         self.by_prefix.iter().map(|(key, lease)| (*key, lease))
-    }
-
-    pub(crate) fn len(&self) -> usize {
-        self.by_prefix.len()
     }
 
     /// Returns the lease around a prefix, or those inside it.
@@ -195,12 +231,6 @@ impl Leases6 {
         }
     }
 
-    pub(crate) fn remove(&mut self, key: VpnPrefix) {
-        if let Some(at) = self.take(key) {
-            self.changes.push((KernelEntry::Lease(key, at), false));
-        }
-    }
-
     fn count(&mut self, key: VpnPrefix, lease: &Lease6) {
         let Attachment { interface, next_hop, hardware } = lease.at;
         if let Some((next_hop, hardware)) = next_hop.zip(hardware) {
@@ -239,11 +269,6 @@ impl Leases6 {
             }
         }
         Some(lease.at)
-    }
-
-    /// Returns the time at which the next lease ends.
-    pub(crate) fn next_end(&self) -> Option<BootTime> {
-        self.by_end.first().map(|(at, _)| *at)
     }
 
     /// Removes the leases that have ended.

@@ -1,7 +1,7 @@
 //! Tests of the leases that come from servers, from the file and from the kernel.
 
 use super::answers::{Location, ServerRecord6};
-use super::concentrator::Action6;
+use super::concentrator::V6;
 use super::fixture::{TestDevice6, from, link_local};
 use super::found::combine;
 use super::leases::{Attachment, KernelEntry, Lease6, VpnPrefix};
@@ -10,10 +10,11 @@ use crate::boot_time::BootTime;
 use crate::fixture::mac;
 use crate::program::clock::Clocks;
 use crate::program::v6::state_file;
-use crate::refusals::RefusalReason;
 use crate::settings::{InterfaceIndex, ServerSet, StaticHost};
-use crate::subscribers::VpnIndex;
 use crate::template::Template;
+use crate::tracking::refusals::RefusalReason;
+use crate::tracking::{Action, Event, Family, JointAnswer};
+use crate::vpns::VpnIndex;
 use server_requestor::UnixSeconds;
 use server_wire::v6::{MessageType, RelayLayers};
 use std::time::Duration;
@@ -32,18 +33,18 @@ fn at(host: u8) -> Attachment {
 
 impl TestDevice6 {
     /// Returns the record of a lease whose last transaction was `age` seconds ago.
-    fn record(&self, duid: &'static [u8; 3], prefix: &str, age: u64) -> ServerRecord6<'static> {
+    fn record(&self, duid: &[u8; 3], prefix: &str, age: u64) -> ServerRecord6 {
         ServerRecord6 {
             server: ServerSet::of(0),
             key: key(prefix),
-            duid,
+            duid: duid[..].into(),
             location: Location::Here(at(duid[0])),
             ends: Some(self.now.plus(Duration::from_secs(3600))),
             last_transaction: self.now.minus(Duration::from_secs(age)),
         }
     }
 
-    fn merge(&mut self, record: ServerRecord6<'_>) {
+    fn merge(&mut self, record: ServerRecord6) {
         self.concentrator.merge(self.now, &record);
     }
 
@@ -51,14 +52,17 @@ impl TestDevice6 {
     fn asked_after(&mut self, seconds: u64) -> Vec<String> {
         self.wait(seconds);
         let asked = self.concentrator.actions.drain(..).filter_map(|action| match action {
-            Action6::Ask(key) => Some(key.prefix.to_string()),
+            Action::Ask(key) => Some(key.prefix.to_string()),
             _ => None,
         });
         asked.collect()
     }
 
-    fn all_answer(&mut self, prefix: &str, records: &[ServerRecord6<'_>]) {
-        self.concentrator.answered(self.now, key(prefix), records, ServerSet::of(0), true);
+    fn all_answer(&mut self, prefix: &str, records: &[ServerRecord6]) {
+        let (key, records) = (key(prefix), records.to_vec());
+        self.concentrator.handle(self.now, Event::Answer { key, records: records.clone() });
+        let answer = JointAnswer { records, managed_by: ServerSet::of(0), is_complete: true };
+        self.concentrator.handle(self.now, Event::QueryEnded { key, answer });
     }
 }
 
@@ -69,7 +73,7 @@ fn of_overlapping_records_the_later_transaction_wins_in_any_order() {
         let mut device = TestDevice6::new();
         let records =
             [device.record(&[5; 3], HOME, 50), device.record(&[6; 3], "2001:db8:100:10::/60", 9)];
-        order.into_iter().for_each(|position| device.merge(records[position]));
+        order.into_iter().for_each(|position| device.merge(records[position].clone()));
         assert_eq!(device.routes(), ["2001:db8:100:10::/60 fe80::6"]);
     }
 }
@@ -118,9 +122,10 @@ fn the_late_record_of_a_release_does_not_end_the_next_lease() {
 #[test]
 fn a_lease_of_an_earlier_run_stays_until_all_servers_deny_it() {
     let mut device = TestDevice6::start(|_| {}, vec![(prefix(HOME), Lease6::at(at(5)))]);
-    device.concentrator.all_records_received(device.now);
+    device.concentrator.handle(device.now, Event::AllRecordsReceived);
     assert_eq!(device.asked_after(0), [HOME]);
-    device.concentrator.answered(device.now, key(HOME), &[], ServerSet::of(0), false);
+    let answer = JointAnswer { managed_by: ServerSet::of(0), ..JointAnswer::default() };
+    device.concentrator.handle(device.now, Event::QueryEnded { key: key(HOME), answer });
     assert_eq!(device.routes().len(), 1);
     assert_eq!(device.asked_after(300), [HOME]);
     device.all_answer(HOME, &[]);
@@ -133,7 +138,8 @@ fn refused_packets_cause_one_query_for_each_attached_subnet() {
     let mut device =
         TestDevice6::start(|it| it.interfaces[0].ipv6.networks = vec![prefix(HOME)], vec![]);
     let refuse = |device: &mut TestDevice6, source| {
-        device.concentrator.refused_source(
+        V6::refused_source(
+            &mut device.concentrator,
             device.now,
             from(6, &[]).sender,
             prefix(source).address(),
@@ -241,7 +247,7 @@ fn a_static_link_local_address_passes_on_each_of_its_interfaces() {
     let interfaces = [0, 1].map(InterfaceIndex);
     let host = |interface| StaticHost { interface, address: prefix("fe80::9"), hardware: mac(9) };
     let device = TestDevice6::start(|it| it.static_hosts6.extend(interfaces.map(host)), vec![]);
-    let all = device.concentrator.all_entries();
+    let all = V6::all_entries(&device.concentrator);
     for interface in interfaces {
         let at = Attachment { interface, next_hop: None, ..at(9) };
         assert!(all.contains(&(KernelEntry::Lease(key("fe80::9"), at), true)), "{all:?}");

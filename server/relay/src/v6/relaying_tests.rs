@@ -1,12 +1,13 @@
 //! Tests of the relay agent, and of the leases that it finds in messages.
 
 use super::agent::Request6;
-use super::concentrator::{Action6, Reply6};
+use super::concentrator::Reply6;
 use super::fixture::{SERVER, TestDevice6, from, link_local, written};
 use crate::drop_reason::RelayDropReason as Dropped;
 use crate::fixture::{RELAY_ID, mac};
 use crate::settings::{InterfaceIndex, StaticHost};
 use crate::template::Template;
+use crate::tracking::{Action, Event, Report};
 use server_guard::Ipv6Prefix;
 use server_wire::v6::{IaLease, MessageType as Type, OptionCode, RelayHeader, RelayLayer};
 use std::net::Ipv6Addr;
@@ -68,7 +69,7 @@ impl TestDevice6 {
 
     pub(super) fn wait(&mut self, seconds: u64) {
         self.now = self.now.plus(Duration::from_secs(seconds));
-        self.concentrator.timer(self.now);
+        self.concentrator.handle(self.now, Event::Timer);
     }
 }
 
@@ -110,7 +111,7 @@ fn a_reconfigure_finds_its_interface_without_a_request() {
     assert_eq!(by_link(link_local(5), "2001:db8:1::1"), Err(Dropped::UnknownServer));
     assert_eq!(by_link(SERVER, "2001:db8:1::1"), Ok(()));
     assert!(
-        matches!(&device.concentrator.actions[..], [Action6::SendToClient(it)] if it.interface.0 == 1)
+        matches!(&device.concentrator.actions[..], [Action::SendToClient(it)] if it.interface.0 == 1)
     );
 }
 
@@ -244,7 +245,7 @@ fn limits_refuse_new_prefixes_until_old_ones_are_cleared() {
     assert_eq!(device.exchange(Type::REQUEST, (5, 5), &third), Err(Dropped::PrefixLimit));
     device.lease(6, &[(OTHER, 60)]);
     assert_eq!(device.exchange(Type::REQUEST, (7, 7), &third), Err(Dropped::PrefixLimit));
-    assert!(matches!(device.concentrator.actions[..], [Action6::ReportLimit(..)]));
+    assert!(matches!(device.concentrator.actions[..], [Action::Report(Report::Family(_))]));
     device.lease(5, &[(HOME, 90)]);
     assert_eq!(device.concentrator.clear(device.now, |_, lease| *lease.duid == [5; 3]), 1);
     device.lease(5, &third);

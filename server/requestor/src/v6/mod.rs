@@ -39,6 +39,8 @@ pub enum ServerAnswer6 {
     Links(Vec<Ipv6Addr>),
     /// No client has this address, or this client has no lease.
     Unknown,
+    /// The server does not manage the address.
+    NotConfigured,
     /// The server refuses the query.
     Refused(StatusReport),
     /// No answer that counts, and why the last reply was ignored if there was one.
@@ -50,7 +52,7 @@ impl ServerAnswer6 {
         let names_link = !query.link.is_unspecified();
         match reply.status.status {
             QueryStatus::Success => {}
-            QueryStatus::NotConfigured if !names_link => return Ok(ServerAnswer6::Unknown),
+            QueryStatus::NotConfigured if !names_link => return Ok(ServerAnswer6::NotConfigured),
             _ => return Ok(ServerAnswer6::Refused(reply.status)),
         }
         match reply.records.first() {
@@ -232,7 +234,9 @@ impl Protocol for QueryFormat6 {
                 Ok(Findings { further: further.collect(), ..complete })
             }
             ServerAnswer6::Links(_) => Ok(QueryOutcome::Shortened.into()),
-            ServerAnswer6::Unknown => Ok(QueryOutcome::Unknown.into()),
+            ServerAnswer6::Unknown | ServerAnswer6::NotConfigured => {
+                Ok(QueryOutcome::Unknown.into())
+            }
             ServerAnswer6::Refused(status) => Ok(QueryOutcome::Refused(status).into()),
             ServerAnswer6::Missing(ignored) => Err(ignored),
         }

@@ -9,6 +9,7 @@ use crate::program::control::{
 };
 use crate::program::device::mac_text;
 use crate::program::tasks::Relay;
+use crate::tracking::Table;
 use crate::v6::leases::VpnPrefix;
 use server_guard::Ipv6Prefix;
 use server_requestor::{Record6, ServerAnswer6, UnixSeconds};
@@ -141,7 +142,9 @@ async fn ask(device: &RefCell<Device6>, address: Ipv6Addr) -> String {
             };
             let answer = match answer {
                 ServerAnswer6::Known(records) => records.iter().find_map(lease),
-                ServerAnswer6::Unknown | ServerAnswer6::Links(_) => None,
+                ServerAnswer6::Unknown | ServerAnswer6::NotConfigured | ServerAnswer6::Links(_) => {
+                    None
+                }
                 ServerAnswer6::Refused(status) => {
                     Some(format!("the server refused the query: {status}"))
                 }

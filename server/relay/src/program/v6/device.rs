@@ -3,7 +3,6 @@
 use super::kernel_tables::Tables6;
 use super::leasequery::SingleQueries;
 use super::links::SystemLinks;
-use crate::address_queries::Sender;
 use crate::boot_time::BootTime;
 use crate::drop_reason::RelayDropReason;
 use crate::program::access_sockets::AccessSockets;
@@ -15,8 +14,9 @@ use crate::program::server_health::ServerHealth;
 use crate::program::server_socket::ServerSocket;
 use crate::program::tasks::Relay;
 use crate::settings::{ConcentratorSettings, InterfaceIndex};
+use crate::tracking::{Action, Event, Family, Report, Sender};
 use crate::v6::agent::Request6;
-use crate::v6::concentrator::{Action6, Concentrator6};
+use crate::v6::concentrator::{Concentrator6, PrefixLimit, V6};
 use server_guard::{PacketReport, PacketSource};
 use server_link::{EthernetAddress, frame6};
 use server_wire::v6::MessageType;
@@ -93,18 +93,26 @@ impl Relay for Device6 {
         let (mut requests, mut replies) = (Vec::new(), Vec::new());
         for action in std::mem::take(&mut self.concentrator.actions) {
             match action {
-                Action6::SendToServers(octets) => requests.push(octets),
-                Action6::SendToClient(reply) => replies.push(reply),
-                Action6::LoadGuard => self.load_kernel(),
-                Action6::SetOpen(is_open) => self.set_open(is_open),
-                Action6::Ask(key) => self.ask(key),
-                Action6::RestartQueries => self.ask_again.notify_waiters(),
-                Action6::ReportRecovered => tracing::info!(
+                Action::SendToServers(octets) => requests.push(octets),
+                Action::SendToClient(reply) => replies.push(reply),
+                Action::LoadGuard => self.load_kernel(),
+                Action::SetOpen(is_open) => self.set_open(is_open),
+                Action::Ask(key) => self.ask(key),
+                Action::RestartQueries => self.ask_again.notify_waiters(),
+                Action::Report(Report::Conflict { key, passes, refused }) => tracing::warn!(
+                    event = "address_conflict",
+                    address = %key,
+                    passes = %mac_text(&passes),
+                    refused = %mac_text(&refused),
+                    "two servers report different clients for {key}; only the client that \
+                     contacted a server most recently is allowed to use the address"
+                ),
+                Action::Report(Report::Recovered { leases_len }) => tracing::info!(
                     event = "table6_recovered",
-                    leases = self.concentrator.leases.len(),
+                    leases = leases_len,
                     "recovered all of this relay agent's IPv6 leases from a server"
                 ),
-                Action6::ReportLimit(prefix, lease) => tracing::warn!(
+                Action::Report(Report::Family(PrefixLimit { prefix, lease })) => tracing::warn!(
                     event = "prefix_limit_reached",
                     %prefix,
                     duid = mac_text(&lease.duid),
@@ -133,7 +141,7 @@ impl Relay for Device6 {
     }
 
     fn wake(&mut self) {
-        self.concentrator.timer(boot_time());
+        self.concentrator.handle(boot_time(), Event::Timer);
         self.poll_querier();
         self.carry_out();
     }
@@ -188,7 +196,7 @@ impl Device6 {
     pub(super) fn load_kernel(&mut self) {
         self.concentrator.leases.take_changes();
         let site = (self.concentrator.agent.links.clone(), self.system.vlans.clone());
-        self.kernel.send(Job::Load { site, all: self.concentrator.all_entries() });
+        self.kernel.send(Job::Load { site, all: V6::all_entries(&self.concentrator) });
     }
 
     fn set_open(&self, is_open: bool) {
@@ -212,7 +220,8 @@ impl Device6 {
                         report
                         && let Some(&interface) = self.by_name.get(&interface.to_string())
                     {
-                        self.concentrator.refused_source(
+                        V6::refused_source(
+                            &mut self.concentrator,
                             boot_time(),
                             Sender { interface, hardware },
                             address,

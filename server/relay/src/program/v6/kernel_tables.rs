@@ -4,10 +4,10 @@ use crate::program::access_sockets::AccessSockets;
 use crate::program::kernel::{KernelInterface, SUBSCRIBERS_MAX, Tables, guarded};
 use crate::program::server_socket::ServerSocket;
 use crate::settings::{ConcentratorSettings, GuardMode};
-use crate::subscribers::VpnIndex;
 use crate::v6::agent::Link6;
 use crate::v6::concentrator::Reply6;
 use crate::v6::leases::{KernelChange, KernelEntry};
+use crate::vpns::VpnIndex;
 use nix::net::if_::if_nametoindex;
 use server_guard::{
     GuardError, GuardTable6, Ipv6Prefix, PacketSource, PrefixRoutes, RouteEntry, Ruleset6,

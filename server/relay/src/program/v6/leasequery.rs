@@ -6,8 +6,10 @@ use crate::program::clock::{Clocks, boot_time};
 use crate::program::device::{QUERIES_PER_SECOND_MAX, SILENT_AFTER, querier_time, query_vpn};
 use crate::program::leasequery::{Progress, Requestor, Scope};
 use crate::program::tasks::Relay;
-use crate::settings::{InterfaceIndex, ServerSet};
+use crate::settings::ServerSet;
+use crate::tracking::{Event, Family, JointAnswer};
 use crate::v6::answers::{Location, ServerRecord6};
+use crate::v6::concentrator::V6;
 use crate::v6::leases::VpnPrefix;
 use server_guard::Ipv6Prefix;
 use server_requestor::{
@@ -79,7 +81,8 @@ impl Device6 {
 
     pub(super) fn ask(&mut self, key: VpnPrefix) {
         if !self.begin_query(key, Asker::Table(key)) {
-            self.concentrator.answered(boot_time(), key, &[], ServerSet::default(), false);
+            self.concentrator
+                .handle(boot_time(), Event::QueryEnded { key, answer: JointAnswer::default() });
         }
     }
 
@@ -96,10 +99,9 @@ impl Device6 {
 
     /// Queries an address that no client has. Any answer shows that a server runs.
     pub(super) fn probe(&mut self) {
-        let first = InterfaceIndex(0);
-        let address =
-            self.concentrator.agent.link_address(first).unwrap_or(*self.servers[0].server.ip());
-        drop(self.ask_for_command(self.concentrator.key(first, address.into())));
+        if let Some(key) = V6::probe_key(&self.concentrator) {
+            drop(self.ask_for_command(key));
+        }
     }
 
     /// Sends the queries that are due, and handles the answers.
@@ -117,7 +119,7 @@ impl Device6 {
                     match (records, self.queries.open.get(&query)) {
                         (Some(records), Some(&Asker::Table(key))) => {
                             let records = self.convert(server, records, clocks);
-                            self.concentrator.merge_answer(clocks.boot, key, &records);
+                            self.concentrator.handle(clocks.boot, Event::Answer { key, records });
                         }
                         (Some(_), _) => self.concentrator.recovery.server_answered(clocks.boot),
                         (None, _) => {}
@@ -136,35 +138,30 @@ impl Device6 {
     }
 
     fn finished(&mut self, key: VpnPrefix, answers: &[ServerAnswer6], clocks: Clocks) {
-        let (mut all, mut answered_by) = (Vec::new(), ServerSet::default());
+        let (mut all, mut managed_by) = (Vec::new(), ServerSet::default());
         for (server, answer) in answers.iter().enumerate() {
             if let Some(records) = records_in(answer) {
-                answered_by.add(ServerSet::of(server));
+                if !matches!(answer, ServerAnswer6::NotConfigured) {
+                    managed_by.add(ServerSet::of(server));
+                }
                 all.extend(self.convert(server, records, clocks));
             }
         }
         let is_complete = answers.iter().all(|answer| records_in(answer).is_some());
-        self.concentrator.answered(clocks.boot, key, &all, answered_by, is_complete);
+        let answer = JointAnswer { records: all, managed_by, is_complete };
+        self.concentrator.handle(clocks.boot, Event::QueryEnded { key, answer });
     }
 
     /// Converts the records of the server at this position. Those of other VPNs are left out.
-    fn convert<'r>(
-        &self,
-        server: usize,
-        records: &'r [Record6],
-        clocks: Clocks,
-    ) -> Vec<ServerRecord6<'r>> {
-        let (vpns, agent) = (&self.concentrator.vpns, &self.concentrator.agent);
-        let convert = |record: &'r Record6| {
+    fn convert(&self, server: usize, records: &[Record6], clocks: Clocks) -> Vec<ServerRecord6> {
+        let vpns = &self.concentrator.vpns;
+        let convert = |record: &Record6| {
             let (vpn, layers) = (vpns.of_option(record.vss())?, record.relays());
-            let location = match agent.locate(&layers) {
-                Location::Here(at) if vpns.of_interface(at.interface) != vpn => Location::Elsewhere,
-                location => location,
-            };
+            let location = self.concentrator.locate(vpn, &layers);
             Some(ServerRecord6 {
                 server: ServerSet::of(server),
                 key: VpnPrefix { vpn, prefix: Ipv6Prefix::new(record.address, record.len) },
-                duid: record.duid(),
+                duid: record.duid().into(),
                 location,
                 ends: record.expires.map(|ends| clocks.boot_time_of(ends)),
                 last_transaction: clocks.boot_time_of(record.last_transaction),
@@ -191,7 +188,7 @@ impl Device6 {
 fn records_in(answer: &ServerAnswer6) -> Option<&[Record6]> {
     match answer {
         ServerAnswer6::Known(records) => Some(records),
-        ServerAnswer6::Unknown => Some(&[]),
+        ServerAnswer6::Unknown | ServerAnswer6::NotConfigured => Some(&[]),
         ServerAnswer6::Links(_) | ServerAnswer6::Refused(_) | ServerAnswer6::Missing(_) => None,
     }
 }
@@ -208,19 +205,22 @@ impl Requestor<QueryFormat6> for Device6 {
         let vpn =
             if self.concentrator.vpns.all().count() > 1 { QueryVpn::All } else { QueryVpn::Global };
         let everything = Query6 { vpn, ..Query6::from(QueryKey6::Link) };
-        match scope {
+        // A server closes the connection if it does not know a link, so each has its own.
+        let by_link = || match self.link_queries() {
+            links if links.len() > LINK_QUERIES_MAX => vec![everything.clone()],
+            links => links,
+        };
+        let own = Query6 { key: QueryKey6::RelayId(duid.clone()), ..everything.clone() };
+        let queries = match (scope, self.is_new) {
             // A prefix that moves to another relay agent must lose its route here.
-            Scope::Changes => vec![plan(QueryMode::Active, everything)],
-            Scope::Own => {
-                let own = Query6 { key: QueryKey6::RelayId(duid.clone()), ..everything.clone() };
-                // A server closes the connection if it does not know a link, so each has its own.
-                let links = if self.is_new { self.link_queries() } else { Vec::new() };
-                let links = if links.len() > LINK_QUERIES_MAX { vec![everything] } else { links };
-                [own].into_iter().chain(links).map(|query| plan(QueryMode::Bulk, query)).collect()
-            }
-            // The queries by link have found its leases.
-            Scope::Predecessor => Vec::new(),
-        }
+            (Scope::Changes, _) => return vec![plan(QueryMode::Active, everything)],
+            (Scope::Own, true) => [vec![own], by_link()].concat(),
+            (Scope::Own, false) => vec![own],
+            (Scope::Predecessor, true) => Vec::new(),
+            // A lease that a redundant relay agent relayed last has that agent's Relay-ID.
+            (Scope::Predecessor, false) => by_link(),
+        };
+        queries.into_iter().map(|query| plan(QueryMode::Bulk, query)).collect()
     }
 
     fn take_records(
@@ -234,22 +234,21 @@ impl Requestor<QueryFormat6> for Device6 {
         }
         let (position, clocks) = (self.concentrator.server_at(*server.ip()), Clocks::now());
         let records = self.convert(position.unwrap_or_default(), records, clocks);
-        records.iter().for_each(|record| self.concentrator.merge(clocks.boot, record));
+        let here = records.iter().filter(|it| it.location != Location::Elsewhere);
+        let keys = here.map(|it| it.key).collect();
+        self.concentrator.handle(clocks.boot, Event::Records(records));
         self.carry_out();
-        records.iter().filter(|it| it.location != Location::Elsewhere).map(|it| it.key).collect()
+        keys
     }
 
     fn progress(&mut self, progress: Progress<VpnPrefix>) {
-        let now = boot_time();
-        match progress {
-            Progress::AllRecordsReceived => self.concentrator.all_records_received(now),
-            Progress::NamedBySome(keys) => self.concentrator.ask_about_each(now, keys),
-            Progress::NoBulkLeasequery => {
-                self.concentrator.ask_about_doubtful(now);
-                self.probe();
-            }
-            Progress::Followed(_) => {}
-        }
+        let event = match progress {
+            Progress::AllRecordsReceived => Event::AllRecordsReceived,
+            Progress::NamedBySome(keys) => Event::NamedBySome(keys),
+            Progress::NoBulkLeasequery => Event::NoBulkLeasequery,
+            Progress::Followed(is_followed) => Event::Followed(is_followed),
+        };
+        self.concentrator.handle(boot_time(), event);
         self.carry_out();
     }
 

@@ -1,7 +1,9 @@
 //! Follows the IPv6 addresses of the access interfaces.
 
 use super::device::Device6;
+use crate::program::clock::boot_time;
 use crate::program::links::{SocketChange, open_or_close};
+use crate::tracking::Event;
 use crate::v6::agent::Link6;
 use server_guard::Vlan;
 use server_link::{EthernetAddress, Interface, Wanted};
@@ -57,7 +59,8 @@ pub(crate) fn update(
         device.ask_again.notify_waiters();
     }
     if has_other_addresses || has_new_socket || device.system != system {
-        device.concentrator.agent.links = links;
+        let links = device.settings.all_interfaces().map(|(index, _)| index).zip(links).collect();
+        device.concentrator.handle(boot_time(), Event::LinksChanged(links));
         device.system = system;
         device.load_kernel();
     }

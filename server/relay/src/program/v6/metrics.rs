@@ -17,6 +17,10 @@ pub(crate) fn describe() {
     describe_counter!("leasehold_relay_messages6_total", "DHCPv6 messages that were relayed.");
     describe_counter!("leasehold_relay_dropped6_total", "DHCPv6 messages that were dropped.");
     describe_counter!(
+        "leasehold_relay_address_conflicts6_total",
+        "Leasequery replies that showed an IPv6 address or prefix as leased to a different client."
+    );
+    describe_counter!(
         "leasehold_relay_asked6_total",
         "IPv6 addresses for which the relay agent sent a leasequery."
     );
@@ -63,6 +67,7 @@ pub(crate) async fn update(device: &RefCell<Device6>) {
     let found = &concentrator.counters;
     counter!("leasehold_relay_messages6_total").absolute(found.relayed);
     counter!("leasehold_relay_asked6_total").absolute(found.asked);
+    counter!("leasehold_relay_address_conflicts6_total").absolute(found.conflicts);
     for reason in RelayDropReason::ALL.into_iter().chain(RelayDropReason::IPV6_ONLY) {
         let count = found.dropped.get(&reason).copied().unwrap_or_default();
         counter!("leasehold_relay_dropped6_total", "reason" => reason.as_str()).absolute(count);

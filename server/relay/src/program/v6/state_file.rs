@@ -5,7 +5,7 @@ use crate::program::clock::Clocks;
 use crate::program::device::mac_text;
 use crate::program::state_dir::octets_of;
 use crate::settings::InterfaceIndex;
-use crate::subscribers::SubscriberState;
+use crate::tracking::SubscriberState;
 use crate::v6::concentrator::Concentrator6;
 use crate::v6::leases::{Attachment, Lease6};
 use serde::{Deserialize, Serialize};

@@ -1,14 +1,13 @@
 //! A concentrator for tests. The test controls its clock and its kernel.
 
+use super::concentrator::{Concentrator, Reply, Request, V4};
+use super::merging::ServerRecord;
+use super::subscribers::{GuardChange, Subscriber, SubscriberAddress};
 use crate::boot_time::BootTime;
-use crate::concentrator::Concentrator;
-use crate::event::{
-    ConcentratorAction, ConcentratorEvent, ConcentratorOutput, JointAnswer, OperatorReport,
-};
 use crate::fixture::{self, RELAY_ID, SERVER, mac};
-use crate::merging::ServerRecord;
 use crate::settings::{ConcentratorSettings, InterfaceIndex, ServerSet};
-use crate::subscribers::{GuardChange, Subscriber, SubscriberAddress, VpnIndex};
+use crate::tracking::{Action, Event, JointAnswer, Report, Sender};
+use crate::vpns::VpnIndex;
 use server_wire::{MessageType, OptionCode};
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
@@ -29,7 +28,7 @@ pub(crate) struct Device {
     /// The number of times that the kernel got the whole table.
     pub(crate) loads: u32,
     pub(crate) asked: Vec<Ipv4Addr>,
-    pub(crate) reports: Vec<OperatorReport>,
+    pub(crate) reports: Vec<Report<V4>>,
 }
 
 impl Device {
@@ -45,34 +44,34 @@ impl Device {
         let mut device =
             Device { concentrator, now, passing, is_open: false, loads: 0, asked, reports };
         for interface in [SUB0, SUB1] {
-            device.handle(ConcentratorEvent::LinksChanged(vec![(
-                interface,
-                fixture::link(interface),
-            )]));
+            device.handle(Event::LinksChanged(vec![(interface, fixture::link(interface))]));
         }
         device
     }
 
     /// Handles an event with its actions, and returns the messages that are sent.
-    pub(crate) fn handle(&mut self, event: ConcentratorEvent<'_>) -> Vec<Vec<u8>> {
-        let mut output = ConcentratorOutput::default();
-        self.concentrator.handle(self.now, event, &mut output);
+    pub(crate) fn handle(&mut self, event: Event<'_, V4>) -> Vec<Vec<u8>> {
+        self.call(|concentrator, now| concentrator.handle(now, event))
+    }
+
+    /// Does the same for a method of the concentrator.
+    pub(crate) fn call<T>(
+        &mut self,
+        method: impl FnOnce(&mut Concentrator, BootTime) -> T,
+    ) -> Vec<Vec<u8>> {
+        method(&mut self.concentrator, self.now);
+        self.concentrator.leases.take_changes().into_iter().for_each(|change| self.change(change));
         let mut sent = Vec::new();
-        for action in output.actions {
+        for action in self.concentrator.take_actions() {
             match action {
-                ConcentratorAction::SendToServers(range)
-                | ConcentratorAction::SendToClient { message: range, .. } => {
-                    sent.push(output.octets[range].to_vec());
+                Action::SendToServers(octets) | Action::SendToClient(Reply { octets, .. }) => {
+                    sent.push(octets)
                 }
-                ConcentratorAction::ChangeGuard(changes) => {
-                    assert!(sent.is_empty(), "the kernel comes before the reply");
-                    changes.into_iter().for_each(|change| self.change(change));
-                }
-                ConcentratorAction::LoadGuard => self.loads += 1,
-                ConcentratorAction::SetOpen(is_open) => self.is_open = is_open,
-                ConcentratorAction::Ask(address) => self.asked.push(address.ip),
-                ConcentratorAction::RestartQueries => self.asked.clear(),
-                ConcentratorAction::Report(report) => self.reports.push(report),
+                Action::LoadGuard => self.loads += 1,
+                Action::SetOpen(is_open) => self.is_open = is_open,
+                Action::Ask(address) => self.asked.push(address.ip),
+                Action::RestartQueries => self.asked.clear(),
+                Action::Report(report) => self.reports.push(report),
             }
         }
         sent
@@ -94,7 +93,7 @@ impl Device {
         let end = self.now.plus(duration);
         while let Some(wake_at) = self.concentrator.next_wake().filter(|wake_at| *wake_at <= end) {
             self.now = self.now.max(wake_at);
-            self.handle(ConcentratorEvent::Timer);
+            self.handle(Event::Timer);
         }
         self.now = end;
     }
@@ -103,16 +102,15 @@ impl Device {
     pub(crate) fn lease(&mut self, interface: InterfaceIndex, client: u8, ip: Ipv4Addr) {
         let request = fixture::request(MessageType::Request, client, |_| {}, &[]);
         let sender = mac(client);
-        let event = ConcentratorEvent::ClientMessage {
-            interface,
-            sender,
+        let event = Event::ClientMessage(Request {
+            sender: Sender { interface, hardware: sender },
             is_unicast: false,
             octets: &request,
-        };
+        });
         let relayed = self.handle(event);
         let lease_time = [(OptionCode::IP_ADDRESS_LEASE_TIME, HOUR)];
         let reply = fixture::reply(&relayed[0], MessageType::Ack, ip, &lease_time);
-        let sent = self.handle(ConcentratorEvent::ServerMessage { source: SERVER, octets: &reply });
+        let sent = self.handle(Event::ServerMessage { source: *SERVER.ip(), octets: &reply });
         assert_eq!(sent.len(), 1);
     }
 
@@ -121,17 +119,20 @@ impl Device {
     }
 
     pub(crate) fn refused(&mut self, interface: InterfaceIndex, client: u8, address: Ipv4Addr) {
-        self.handle(ConcentratorEvent::RefusedSource { interface, address, hardware: mac(client) });
+        let sender = Sender { interface, hardware: mac(client) };
+        self.handle(Event::RefusedSource { sender, address });
     }
 
     /// Answers the query about an address for all servers except some.
     pub(crate) fn answer(&mut self, ip: Ipv4Addr, records: Vec<ServerRecord>, silent_len: usize) {
-        let is_leased = records.iter().any(|record| record.is_leased && record.ends > self.now);
         let mut managed_by = ServerSet::default();
         records.iter().for_each(|record| managed_by.add(record.server));
-        let answer = JointAnswer { is_leased, managed_by, silent_len };
-        self.handle(ConcentratorEvent::Records(records));
-        self.handle(ConcentratorEvent::Answered { address: global(ip), answer });
+        let key = global(ip);
+        if silent_len < self.concentrator.settings.servers.len() {
+            self.handle(Event::Answer { key, records: records.clone() });
+        }
+        let answer = JointAnswer { records, managed_by, is_complete: silent_len == 0 };
+        self.handle(Event::QueryEnded { key, answer });
     }
 
     /// Returns a server's record whose client had its last transaction `ago` seconds ago.

@@ -7,17 +7,16 @@
 
 use crate::boot_time::BootTime;
 use crate::settings::InterfaceIndex;
-use crate::subscribers::SubscriberAddress;
 use server_link::EthernetAddress;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// The time without queries about an address that has no lease.
-pub const NOT_LEASED_KEPT: Duration = Duration::from_secs(60);
+pub(crate) const NOT_LEASED_KEPT: Duration = Duration::from_secs(60);
 /// The time without queries about an address that no server manages (RFC 4388 section 6.5).
-pub const UNKNOWN_KEPT: Duration = Duration::from_secs(300);
+pub(crate) const UNKNOWN_KEPT: Duration = Duration::from_secs(300);
 /// The time without queries about an address for which not all servers have answered.
-pub const UNANSWERED_KEPT: Duration = Duration::from_secs(10);
+pub(crate) const UNANSWERED_KEPT: Duration = Duration::from_secs(10);
 /// The most queries that wait for an answer.
 const ASKED_MAX: usize = 16_384;
 /// The most addresses whose negative answer is remembered. Beyond that, the oldest one is dropped.
@@ -25,27 +24,27 @@ const NEGATIVE_MAX: usize = 262_144;
 
 /// The host whose packet led to a query.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Sender {
+pub(crate) struct Sender {
     /// Its interface.
-    pub interface: InterfaceIndex,
+    pub(crate) interface: InterfaceIndex,
     /// Its Ethernet address.
-    pub hardware: EthernetAddress,
+    pub(crate) hardware: EthernetAddress,
 }
 
 /// A query that waits for its answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct OpenQuery {
+pub(crate) struct OpenQuery {
     /// The time of the query.
-    pub asked_at: BootTime,
+    pub(crate) asked_at: BootTime,
     /// The host that led to it.
-    pub sender: Option<Sender>,
+    pub(crate) sender: Option<Sender>,
     /// The interface to which the kernel routes a packet that waits for the answer.
-    pub route: Option<InterfaceIndex>,
+    pub(crate) route: Option<InterfaceIndex>,
 }
 
 /// The open and the planned queries.
 #[derive(Debug)]
-pub struct AddressQueries<K = SubscriberAddress> {
+pub(crate) struct AddressQueries<K> {
     asked: BTreeMap<K, OpenQuery>,
     negative: BTreeMap<K, BootTime>,
     negative_by_end: BTreeSet<(BootTime, K)>,
@@ -68,7 +67,7 @@ impl<K> Default for AddressQueries<K> {
 
 impl<K: Copy + Ord> AddressQueries<K> {
     /// Returns true if the servers must be queried about this address now.
-    pub fn begin(&mut self, address: K, sender: Option<Sender>, now: BootTime) -> bool {
+    pub(crate) fn begin(&mut self, address: K, sender: Option<Sender>, now: BootTime) -> bool {
         self.forget_old(now);
         let is_new = !self.negative.contains_key(&address) && !self.asked.contains_key(&address);
         let may_ask = is_new && self.asked.len() < ASKED_MAX;
@@ -79,7 +78,7 @@ impl<K: Copy + Ord> AddressQueries<K> {
     }
 
     /// Plans a query about an address at this time. An earlier plan stays.
-    pub fn plan(&mut self, address: K, at: BootTime) {
+    pub(crate) fn plan(&mut self, address: K, at: BootTime) {
         let planned = self.planned.entry(address).or_insert(at);
         if *planned > at {
             self.later.remove(&(*planned, address));
@@ -88,8 +87,20 @@ impl<K: Copy + Ord> AddressQueries<K> {
         self.later.insert((*planned, address));
     }
 
+    /// Plans one query per `interval`, starting at `first`.
+    pub(super) fn plan_each(
+        &mut self,
+        addresses: impl Iterator<Item = K>,
+        first: BootTime,
+        interval: Duration,
+    ) {
+        for (number, address) in (0..).zip(addresses) {
+            self.plan(address, first.plus(interval * number));
+        }
+    }
+
     /// Returns an address whose planned time has come.
-    pub fn pop_planned(&mut self, now: BootTime) -> Option<K> {
+    pub(crate) fn pop_planned(&mut self, now: BootTime) -> Option<K> {
         let first = self.later.first().copied().filter(|(at, _)| *at <= now)?;
         self.later.remove(&first);
         self.planned.remove(&first.1);
@@ -97,42 +108,42 @@ impl<K: Copy + Ord> AddressQueries<K> {
     }
 
     /// Returns the next planned time.
-    pub fn next_wake(&self) -> Option<BootTime> {
+    pub(crate) fn next_wake(&self) -> Option<BootTime> {
         self.later.first().map(|(at, _)| *at)
     }
 
     /// True if a query about an address waits for its answer.
-    pub fn is_open(&self, address: K) -> bool {
+    pub(crate) fn is_open(&self, address: K) -> bool {
         self.asked.contains_key(&address)
     }
 
     /// Returns the time of the open query about an address.
-    pub fn asked_at(&self, address: K) -> Option<BootTime> {
+    pub(crate) fn asked_at(&self, address: K) -> Option<BootTime> {
         self.asked.get(&address).map(|query| query.asked_at)
     }
 
     /// Returns the host that led to the query about an address.
-    pub fn sender(&self, address: K) -> Option<Sender> {
+    pub(crate) fn sender(&self, address: K) -> Option<Sender> {
         self.asked.get(&address)?.sender
     }
 
     /// Records that a packet for an address waits at this interface, if its query is open.
-    pub fn set_route(&mut self, address: K, route: Option<InterfaceIndex>) {
+    pub(crate) fn set_route(&mut self, address: K, route: Option<InterfaceIndex>) {
         self.asked.entry(address).and_modify(|query| query.route = route);
     }
 
     /// Returns the interface at which a packet waits for the query about an address.
-    pub fn route(&self, address: K) -> Option<InterfaceIndex> {
+    pub(crate) fn route(&self, address: K) -> Option<InterfaceIndex> {
         self.asked.get(&address)?.route
     }
 
     /// Ends a query and returns it.
-    pub fn finish(&mut self, address: K) -> Option<OpenQuery> {
+    pub(crate) fn finish(&mut self, address: K) -> Option<OpenQuery> {
         self.asked.remove(&address)
     }
 
     /// Records that nobody has this address. It is not queried again for this time.
-    pub fn set_negative(&mut self, address: K, now: BootTime, kept: Duration) {
+    pub(crate) fn set_negative(&mut self, address: K, now: BootTime, kept: Duration) {
         self.clear_negative(address);
         if self.negative.len() >= NEGATIVE_MAX
             && let Some((_, oldest)) = self.negative_by_end.pop_first()
@@ -145,14 +156,14 @@ impl<K: Copy + Ord> AddressQueries<K> {
     }
 
     /// Removes the negative answer, because a client may have this address now.
-    pub fn clear_negative(&mut self, address: K) {
+    pub(crate) fn clear_negative(&mut self, address: K) {
         if let Some(until) = self.negative.remove(&address) {
             self.negative_by_end.remove(&(until, address));
         }
     }
 
     /// Returns the number of queries that wait for an answer.
-    pub fn waiting_len(&self) -> usize {
+    pub(crate) fn waiting_len(&self) -> usize {
         self.asked.len()
     }
 
@@ -169,38 +180,32 @@ impl<K: Copy + Ord> AddressQueries<K> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::subscribers::VpnIndex;
-    use std::net::Ipv4Addr;
-
-    fn address(number: u32) -> SubscriberAddress {
-        SubscriberAddress { vpn: VpnIndex(0), ip: Ipv4Addr::from(0x0a00_0000 + number) }
-    }
 
     // proves [L-16] [Q-06] [M-12]
     #[test]
     fn an_address_is_asked_about_once_until_its_answer_is_old() {
         let mut queries = AddressQueries::default();
         let now = BootTime(0);
-        assert!(queries.begin(address(1), None, now));
-        assert!(!queries.begin(address(1), None, now), "the answer is awaited");
-        queries.finish(address(1));
-        queries.set_negative(address(1), now, UNKNOWN_KEPT);
+        assert!(queries.begin(1, None, now));
+        assert!(!queries.begin(1, None, now), "the answer is awaited");
+        queries.finish(1);
+        queries.set_negative(1, now, UNKNOWN_KEPT);
         let end = now.plus(UNKNOWN_KEPT);
-        assert!(!queries.begin(address(1), None, BootTime(end.0 - 1)));
-        assert!(queries.begin(address(1), None, end));
+        assert!(!queries.begin(1, None, BootTime(end.0 - 1)));
+        assert!(queries.begin(1, None, end));
     }
 
     #[test]
     fn a_flood_of_addresses_takes_bounded_memory() {
         let mut queries = AddressQueries::default();
         let now = BootTime(0);
-        let asked = (0..100_000).filter(|number| queries.begin(address(*number), None, now));
+        let asked = (0..100_000).filter(|number| queries.begin(*number, None, now));
         assert_eq!(asked.count(), ASKED_MAX);
-        for number in 0..300_000 {
-            queries.set_negative(address(number), BootTime(number.into()), UNKNOWN_KEPT);
+        for number in 0..300_000_u32 {
+            queries.set_negative(number, BootTime(number.into()), UNKNOWN_KEPT);
         }
         assert_eq!(queries.negative.len(), NEGATIVE_MAX);
         assert_eq!(queries.negative_by_end.len(), NEGATIVE_MAX);
-        assert!(!queries.negative.contains_key(&address(0)));
+        assert!(!queries.negative.contains_key(&0));
     }
 }

@@ -5,15 +5,15 @@ use std::collections::BTreeMap;
 
 /// Numbers since the start.
 #[derive(Clone, Debug, Default)]
-pub struct Counters {
+pub(crate) struct Counters {
     /// DHCP messages that were relayed, in both directions.
-    pub relayed: u64,
+    pub(crate) relayed: u64,
     /// DHCP messages that were dropped.
-    pub dropped: BTreeMap<RelayDropReason, u64>,
+    pub(crate) dropped: BTreeMap<RelayDropReason, u64>,
     /// Addresses about which the servers were queried.
-    pub asked: u64,
+    pub(crate) asked: u64,
     /// Answers that named two clients for one address.
-    pub conflicts: u64,
+    pub(crate) conflicts: u64,
 }
 
 impl Counters {

@@ -1,32 +1,26 @@
 //! Packets towards an address that is not in the table. The servers are queried instead of the link
 //! (draft-ietf-dhc-leasequery-01 section 5).
 
+use super::concentrator::Concentrator;
+use super::subscribers::{Subscriber, SubscriberAddress};
 use crate::boot_time::BootTime;
-use crate::concentrator::Concentrator;
-use crate::event::ConcentratorOutput;
 use crate::settings::InterfaceIndex;
-use crate::subscribers::{Subscriber, SubscriberAddress};
 use std::net::Ipv4Addr;
 
 impl Concentrator {
     /// Finds the subscriber with this address. The kernel does not tell the packet's VPN, so each
     /// VPN that has the address counts.
     // [L-13] Only addresses of attached networks are queried.
-    pub(crate) fn unknown_destination(
-        &mut self,
-        now: BootTime,
-        ip: Ipv4Addr,
-        output: &mut ConcentratorOutput,
-    ) {
-        for vpn in self.vpns() {
+    pub(crate) fn unknown_destination(&mut self, now: BootTime, ip: Ipv4Addr) {
+        for vpn in self.vpns.all() {
             let address = SubscriberAddress { vpn, ip };
             if !self.is_attached(address) {
                 continue;
             }
             let route = self.route_of(address);
-            match (self.subscribers.get(address), route) {
+            match (self.leases.get(address), route) {
                 (None, _) => {
-                    self.ask(now, address, None, output);
+                    self.ask(now, address, None);
                     self.queries.set_route(address, route);
                 }
                 (Some(Subscriber { interface: None, .. }), Some(interface)) => {
@@ -40,27 +34,23 @@ impl Concentrator {
     /// Returns the only interface that has the network of this address. With host routes there is
     /// none, because another concentrator may have the same network.
     fn route_of(&self, address: SubscriberAddress) -> Option<InterfaceIndex> {
-        let interfaces = self.settings.all_interfaces().map(|(interface, _)| interface);
-        let mut attached = interfaces.filter(|interface| {
-            self.vpn_of(*interface) == address.vpn && self.is_attached_to(*interface, address.ip)
-        });
-        let first = attached.next().filter(|_| !self.settings.guard.host_routes);
-        first.filter(|_| attached.next().is_none())
+        let only = self.networks.only_interface(address.vpn, address.ip.into());
+        only.filter(|_| !self.settings.guard.host_routes)
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::event::ConcentratorEvent::{Records, UnknownDestination};
-    use crate::merging::ServerRecord;
-    use crate::test_device::{Device, GIVEN, SUB0};
+    use crate::tracking::Event::Records;
+    use crate::v4::merging::ServerRecord;
+    use crate::v4::test_device::{Device, GIVEN, SUB0};
 
     // proves [L-13]
     #[test]
     fn an_unknown_destination_of_an_attached_network_is_queried_once() {
         let mut device = Device::start(|_| {}, vec![]);
         for ip in [GIVEN, [203, 0, 113, 9].into(), GIVEN] {
-            device.handle(UnknownDestination(ip));
+            device.call(|it, now| it.unknown_destination(now, ip));
         }
         assert_eq!(device.asked, [GIVEN]);
         device.answer(GIVEN, vec![device.record(Some(5), GIVEN, 10)], 0);
@@ -75,7 +65,7 @@ mod tests {
             if is_known_before {
                 device.handle(Records(vec![record.clone()]));
             }
-            device.handle(UnknownDestination(GIVEN));
+            device.call(|it, now| it.unknown_destination(now, GIVEN));
             device.answer(GIVEN, vec![record], 0);
             assert_eq!(device.passes(SUB0, 5, GIVEN), !host_routes);
         }

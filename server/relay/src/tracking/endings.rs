@@ -4,9 +4,8 @@
 //! Servers that were cut off from each other have different data. If the server that has the
 //! release answers first, the older record of another server must not restore the lease.
 
+use super::order::SAME_TIME;
 use crate::boot_time::BootTime;
-use crate::merging::SAME_TIME;
-use crate::subscribers::SubscriberAddress;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The most endings that are remembered. Beyond that, the oldest one is dropped.
@@ -14,7 +13,7 @@ const ENDINGS_MAX: usize = 262_144;
 
 /// The time of the last ending of each address.
 #[derive(Debug)]
-pub(crate) struct Endings<K = SubscriberAddress> {
+pub(crate) struct Endings<K> {
     by_address: BTreeMap<K, BootTime>,
     by_time: BTreeSet<(BootTime, K)>,
 }
@@ -65,13 +64,11 @@ impl<K: Copy + Ord> Endings<K> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::test_device::{GIVEN, global};
-    use std::net::Ipv4Addr;
 
     #[test]
     fn only_a_lease_before_its_ending_is_over() {
         let mut endings = Endings::default();
-        let address = global(GIVEN);
+        let address = 7;
         let at = |seconds: i64| Some(BootTime(seconds * 1000));
         assert!(!endings.has_since(address, at(10)));
         endings.add(address, BootTime(100_000));
@@ -86,7 +83,7 @@ mod tests {
     fn a_year_of_releases_takes_bounded_memory() {
         let mut endings = Endings::default();
         for number in 0..300_000 {
-            endings.add(global(Ipv4Addr::from(number)), BootTime(number.into()));
+            endings.add(number, BootTime(number));
         }
         assert_eq!((endings.by_address.len(), endings.by_time.len()), (ENDINGS_MAX, ENDINGS_MAX));
     }

@@ -5,15 +5,14 @@
 //! until one answers. A server that answers only DHCP counts too, because the table then fills with
 //! the clients' next messages.
 
-use crate::address_queries::Sender;
+use super::Sender;
 use crate::boot_time::BootTime;
-use crate::subscribers::SubscriberAddress;
 use std::time::Duration;
 
 /// Refused packets wait for this time, because one bulk query may return all subscribers.
-pub const HOLD: Duration = Duration::from_millis(500);
+pub(crate) const HOLD: Duration = Duration::from_millis(500);
 /// If no server answers in this time, all packets are permitted.
-pub const OPEN_AFTER: Duration = Duration::from_secs(3);
+pub(crate) const OPEN_AFTER: Duration = Duration::from_secs(3);
 /// An open filter closes after this time without an answer about a single address.
 const CLOSE_AFTER: Duration = Duration::from_secs(5);
 /// An open filter closes after this time if servers answer DHCP, but no leasequery.
@@ -23,7 +22,7 @@ const HELD_MAX: usize = 16_384;
 
 /// The state of the recovery.
 #[derive(Debug)]
-pub struct Recovery<K = SubscriberAddress> {
+pub(crate) struct Recovery<K> {
     holds_until: BootTime,
     /// The time at which all packets are permitted. `None`: never, or a server has answered.
     opens_at: Option<BootTime>,
@@ -36,7 +35,7 @@ pub struct Recovery<K = SubscriberAddress> {
 
 /// A change of the filter by the recovery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum FilterChange {
+pub(crate) enum FilterChange {
     /// All packets are permitted from now on.
     Open,
     /// Packets are filtered from now on.
@@ -45,7 +44,7 @@ pub enum FilterChange {
 
 impl<K: Copy + Ord> Recovery<K> {
     /// Starts the recovery with the program. `may_open` is false if there was a table.
-    pub fn new(now: BootTime, may_open: bool) -> Self {
+    pub(crate) fn new(now: BootTime, may_open: bool) -> Self {
         Recovery {
             holds_until: now.plus(HOLD),
             opens_at: may_open.then(|| now.plus(OPEN_AFTER)),
@@ -57,25 +56,25 @@ impl<K: Copy + Ord> Recovery<K> {
     }
 
     /// True if refused packets wait.
-    pub fn holds(&self, now: BootTime) -> bool {
+    pub(crate) fn holds(&self, now: BootTime) -> bool {
         !self.has_all_records && now < self.holds_until
     }
 
     /// Keeps a refused packet until the wait is over.
-    pub fn hold(&mut self, address: K, sender: Sender) {
+    pub(crate) fn hold(&mut self, address: K, sender: Sender) {
         if self.held.len() < HELD_MAX {
             self.held.push((address, sender));
         }
     }
 
     /// Takes the refused packets if the wait is over.
-    pub fn take_held(&mut self, now: BootTime) -> Vec<(K, Sender)> {
+    pub(crate) fn take_held(&mut self, now: BootTime) -> Vec<(K, Sender)> {
         if self.holds(now) { Vec::new() } else { std::mem::take(&mut self.held) }
     }
 
     /// Records that a server has answered. An open filter stays open until answers have stopped for
     /// a while, because subscribers are found by their packets until then.
-    pub fn server_answered(&mut self, now: BootTime) {
+    pub(crate) fn server_answered(&mut self, now: BootTime) {
         self.opens_at = None;
         if self.is_open {
             self.closes_at = Some(now.plus(CLOSE_AFTER));
@@ -84,7 +83,7 @@ impl<K: Copy + Ord> Recovery<K> {
 
     /// Records that a server has answered a client. Returns true if the servers must be queried
     /// now, because this begins the last seconds of an open filter.
-    pub fn server_serves(&mut self, now: BootTime) -> bool {
+    pub(crate) fn server_serves(&mut self, now: BootTime) -> bool {
         self.opens_at = None;
         let is_first_answer = self.is_open && self.closes_at.is_none();
         if is_first_answer {
@@ -94,33 +93,33 @@ impl<K: Copy + Ord> Recovery<K> {
     }
 
     /// True if a server has answered, so that an open filter will close.
-    pub fn is_closing(&self) -> bool {
+    pub(crate) fn is_closing(&self) -> bool {
         self.closes_at.is_some()
     }
 
     /// Closes an open filter.
-    pub fn close(&mut self) -> Option<FilterChange> {
+    pub(crate) fn close(&mut self) -> Option<FilterChange> {
         (self.opens_at, self.closes_at) = (None, None);
         std::mem::take(&mut self.is_open).then_some(FilterChange::Close)
     }
 
     /// Records that a server has sent all its records. Returns true the first time.
-    pub fn all_received(&mut self) -> bool {
+    pub(crate) fn all_received(&mut self) -> bool {
         !std::mem::replace(&mut self.has_all_records, true)
     }
 
     /// True if a server has sent all its records since the start.
-    pub fn is_complete(&self) -> bool {
+    pub(crate) fn is_complete(&self) -> bool {
         self.has_all_records
     }
 
     /// True if all packets are permitted.
-    pub fn is_open(&self) -> bool {
+    pub(crate) fn is_open(&self) -> bool {
         self.is_open
     }
 
     /// Opens or closes the filter if its time has come.
-    pub fn change_if_due(&mut self, now: BootTime) -> Option<FilterChange> {
+    pub(crate) fn change_if_due(&mut self, now: BootTime) -> Option<FilterChange> {
         if self.closes_at.is_some_and(|closes_at| closes_at <= now) {
             return self.close();
         }
@@ -132,7 +131,7 @@ impl<K: Copy + Ord> Recovery<K> {
     }
 
     /// The time at which something is due.
-    pub fn next_wake(&self) -> Option<BootTime> {
+    pub(crate) fn next_wake(&self) -> Option<BootTime> {
         let held = (!self.held.is_empty()).then_some(self.holds_until);
         self.opens_at.into_iter().chain(self.closes_at).chain(held).min()
     }

@@ -5,43 +5,41 @@
 //! Times that are less than two seconds apart count as equal, because servers send whole seconds.
 //! Then the present client stays permitted, and the servers are queried again.
 
+use super::subscribers::{Subscriber, SubscriberAddress};
 use crate::boot_time::BootTime;
 use crate::settings::ServerSet;
-use crate::subscribers::{Subscriber, SubscriberAddress, SubscriberState};
+use crate::tracking::SubscriberState;
+use crate::tracking::order::{Order, order};
 use server_link::EthernetAddress;
-use std::time::Duration;
-
-/// Times with a smaller difference count as equal.
-pub(crate) const SAME_TIME: Duration = Duration::from_secs(2);
 
 /// A server's record of an address.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ServerRecord {
+pub(crate) struct ServerRecord {
     /// The server that has sent it.
-    pub server: ServerSet,
+    pub(crate) server: ServerSet,
     /// The address.
-    pub address: SubscriberAddress,
+    pub(crate) address: SubscriberAddress,
     /// A client has it.
-    pub is_leased: bool,
+    pub(crate) is_leased: bool,
     /// The client's Ethernet address.
-    pub hardware: Option<EthernetAddress>,
+    pub(crate) hardware: Option<EthernetAddress>,
     /// Option 61.
-    pub client_id: Option<Box<[u8]>>,
+    pub(crate) client_id: Option<Box<[u8]>>,
     /// Sub-option 1 of option 82.
-    pub circuit_id: Option<Box<[u8]>>,
+    pub(crate) circuit_id: Option<Box<[u8]>>,
     /// Sub-option 2 of option 82.
-    pub remote_id: Option<Box<[u8]>>,
+    pub(crate) remote_id: Option<Box<[u8]>>,
     /// The end of the lease.
-    pub ends: BootTime,
+    pub(crate) ends: BootTime,
     /// The client's last transaction.
-    pub last_transaction: Option<BootTime>,
+    pub(crate) last_transaction: Option<BootTime>,
     /// The time since which the address is in this state.
-    pub start_of_state: Option<BootTime>,
+    pub(crate) start_of_state: Option<BootTime>,
 }
 
 /// The newer side: the record or the table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Verdict {
+pub(crate) enum Verdict {
     /// The record is newer. Its client has the address, or nobody has it.
     Record,
     /// The table is newer.
@@ -59,7 +57,7 @@ impl ServerRecord {
 }
 
 /// Compares a record with the client in the table.
-pub fn judge(holder: &Subscriber, record: &ServerRecord) -> Verdict {
+pub(crate) fn judge(holder: &Subscriber, record: &ServerRecord) -> Verdict {
     if holder.state == SubscriberState::Static {
         return Verdict::Table;
     }
@@ -85,30 +83,10 @@ pub fn judge(holder: &Subscriber, record: &ServerRecord) -> Verdict {
     }
 }
 
-/// The position of the second time relative to the first.
-#[derive(PartialEq, Eq)]
-pub(crate) enum Order {
-    Earlier,
-    Same,
-    Later,
-    Unknown,
-}
-
-pub(crate) fn order(first: Option<BootTime>, second: Option<BootTime>) -> Order {
-    let (Some(first), Some(second)) = (first, second) else { return Order::Unknown };
-    if second.since(first) >= SAME_TIME {
-        Order::Later
-    } else if first.since(second) >= SAME_TIME {
-        Order::Earlier
-    } else {
-        Order::Same
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::subscribers::VpnIndex;
+    use crate::vpns::VpnIndex;
     use std::net::Ipv4Addr;
 
     const HOLDER: EthernetAddress = [2, 0, 0, 0, 0, 1];

@@ -1,9 +1,8 @@
 //! The last packets that the kernel refused. They answer the question why a subscriber has no
 //! service.
 
-use crate::address_queries::Sender;
+use super::Sender;
 use crate::boot_time::BootTime;
-use crate::subscribers::SubscriberAddress;
 use std::collections::VecDeque;
 
 /// The number of refused packets that are kept.
@@ -11,20 +10,20 @@ const KEPT_MAX: usize = 4096;
 
 /// One refused packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct PacketRefusal<K = SubscriberAddress> {
+pub(crate) struct PacketRefusal<K> {
     /// The time at which it was refused.
-    pub at: BootTime,
+    pub(crate) at: BootTime,
     /// The IP address of its sender.
-    pub address: K,
+    pub(crate) address: K,
     /// The interface on which it arrived, and the host that sent it.
-    pub sender: Sender,
+    pub(crate) sender: Sender,
     /// The reason.
-    pub reason: RefusalReason,
+    pub(crate) reason: RefusalReason,
 }
 
 /// The reason why a packet was refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RefusalReason {
+pub(crate) enum RefusalReason {
     /// The address belongs to no attached network of the interface.
     Foreign,
     /// No lease is known. The servers are queried.
@@ -37,7 +36,7 @@ pub enum RefusalReason {
 
 impl RefusalReason {
     /// Returns the reason as a text for the operator.
-    pub fn as_str(self) -> &'static str {
+    pub(crate) fn as_str(self) -> &'static str {
         match self {
             RefusalReason::Foreign => "address of another network",
             RefusalReason::NoLease => "no lease",
@@ -49,7 +48,7 @@ impl RefusalReason {
 
 /// The last refused packets.
 #[derive(Debug)]
-pub struct PacketRefusals<K = SubscriberAddress> {
+pub(crate) struct PacketRefusals<K> {
     last: VecDeque<PacketRefusal<K>>,
 }
 
@@ -61,7 +60,7 @@ impl<K> Default for PacketRefusals<K> {
 
 impl<K: Copy + Ord> PacketRefusals<K> {
     /// Adds one, and drops the oldest if there are too many.
-    pub fn add(&mut self, refusal: PacketRefusal<K>) {
+    pub(crate) fn add(&mut self, refusal: PacketRefusal<K>) {
         if self.last.len() >= KEPT_MAX {
             self.last.pop_front();
         }
@@ -69,7 +68,7 @@ impl<K: Copy + Ord> PacketRefusals<K> {
     }
 
     /// All of them, the newest first.
-    pub fn iter(&self) -> impl Iterator<Item = &PacketRefusal<K>> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &PacketRefusal<K>> {
         self.last.iter().rev()
     }
 }

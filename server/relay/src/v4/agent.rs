@@ -12,6 +12,7 @@
 use crate::circuits::Circuits;
 use crate::drop_reason::RelayDropReason;
 use crate::settings::{AccessInterface, AttachedNetwork, ConcentratorSettings, InterfaceIndex};
+use crate::vpns::VPN_NAME;
 use server_link::EthernetAddress;
 use server_wire::options::o082_relay_agent::FLAG_UNICAST;
 use server_wire::relaying::{
@@ -26,12 +27,10 @@ use std::sync::Arc;
 const MESSAGE_LEN_MAX: usize = 1472;
 /// Ethernet in the field `htype`.
 const HTYPE_ETHERNET: u8 = 1;
-/// The type of a VPN name in the value of sub-option 151 (RFC 6607 section 3.4).
-pub(crate) const VPN_NAME: u8 = 0;
 
 /// The relay agent of all interfaces.
 #[derive(Debug)]
-pub struct Agent {
+pub(crate) struct Agent {
     settings: Arc<ConcentratorSettings>,
     /// The DUID of this machine (RFC 6925).
     relay_id: Vec<u8>,
@@ -41,46 +40,46 @@ pub struct Agent {
 
 /// The addresses of an interface at present.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct LinkAddresses {
+pub(crate) struct LinkAddresses {
     /// The clients' router.
-    pub gateway: Option<Ipv4Addr>,
+    pub(crate) gateway: Option<Ipv4Addr>,
     /// The attached networks.
-    pub networks: Vec<AttachedNetwork>,
+    pub(crate) networks: Vec<AttachedNetwork>,
     /// Another machine has the address of the gateway now, and relays.
-    pub is_standby: bool,
+    pub(crate) is_standby: bool,
 }
 
 /// The recipient of a reply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ClientAddress {
+pub(crate) struct ClientAddress {
     /// The client's link.
-    pub interface: InterfaceIndex,
+    pub(crate) interface: InterfaceIndex,
     /// The destination in the IP header.
-    pub ip: Ipv4Addr,
+    pub(crate) ip: Ipv4Addr,
     /// The destination of the frame. `None`: all hosts of the link.
-    pub hardware: Option<EthernetAddress>,
+    pub(crate) hardware: Option<EthernetAddress>,
 }
 
 impl Agent {
     /// Returns an agent whose interfaces have no addresses yet.
-    pub fn new(settings: Arc<ConcentratorSettings>, relay_id: Vec<u8>) -> Agent {
+    pub(crate) fn new(settings: Arc<ConcentratorSettings>, relay_id: Vec<u8>) -> Agent {
         let circuits = Circuits::of(&settings);
         let links = vec![LinkAddresses::default(); settings.interfaces.len()];
         Agent { settings, relay_id, links, circuits }
     }
 
     /// Returns the relay-id in option 82.
-    pub fn relay_id(&self) -> &[u8] {
+    pub(crate) fn relay_id(&self) -> &[u8] {
         &self.relay_id
     }
 
     /// Returns the addresses of an interface.
-    pub fn link(&self, interface: InterfaceIndex) -> &LinkAddresses {
+    pub(crate) fn link(&self, interface: InterfaceIndex) -> &LinkAddresses {
         &self.links[usize::from(interface.0)]
     }
 
     /// Sets the addresses of an interface. Those in relay.toml are preferred.
-    pub fn set_link(&mut self, interface: InterfaceIndex, found: LinkAddresses) {
+    pub(crate) fn set_link(&mut self, interface: InterfaceIndex, found: LinkAddresses) {
         let configured = self.settings.interface(interface);
         let gateway = configured.gateway.or(found.gateway);
         let networks = match configured.networks.is_empty() {
@@ -96,7 +95,7 @@ impl Agent {
     ///
     /// # Errors
     /// The message must not be relayed. Nothing is written.
-    pub fn relay_request(
+    pub(crate) fn relay_request(
         &self,
         interface: InterfaceIndex,
         message: &Message<'_>,
@@ -212,7 +211,7 @@ impl Agent {
     ///
     /// # Errors
     /// The reply must not be relayed. Nothing is written.
-    pub fn relay_reply(
+    pub(crate) fn relay_reply(
         &self,
         message: &Message<'_>,
         octets: &[u8],
@@ -253,7 +252,7 @@ impl Agent {
     }
 
     /// Returns the interface of the client that a reply is for.
-    pub fn interface_of_reply(&self, message: &Message<'_>) -> Option<InterfaceIndex> {
+    pub(crate) fn interface_of_reply(&self, message: &Message<'_>) -> Option<InterfaceIndex> {
         let giaddr = message.header.giaddr;
         let circuit_id = message.relay_agent_information().and_then(|found| found.circuit_id());
         let found = circuit_id.and_then(|id| self.interface_of(id, message.header.chaddr()));
@@ -269,7 +268,7 @@ impl Agent {
     }
 
     /// Returns the interface whose clients with this hardware address have this circuit-id.
-    pub fn interface_of(&self, circuit_id: &[u8], chaddr: &[u8]) -> Option<InterfaceIndex> {
+    pub(crate) fn interface_of(&self, circuit_id: &[u8], chaddr: &[u8]) -> Option<InterfaceIndex> {
         self.circuits.interface(&self.settings, circuit_id, |_| Some(chaddr))
     }
 

@@ -1,10 +1,11 @@
 use super::*;
-use crate::event::OperatorReport;
 use crate::fixture::{self, GATEWAY, OTHER_SERVER, SERVER, mac};
-use crate::merging::ServerRecord;
 use crate::settings::StaticHost;
-use crate::test_device::{Device, GIVEN, HOUR, SUB0, SUB1, global};
+use crate::tracking::{COMPARE_EVERY, Event, Report};
+use crate::v4::merging::ServerRecord;
+use crate::v4::test_device::{Device, GIVEN, HOUR, SUB0, SUB1, global};
 use server_wire::{Header, MessageType, OptionCode};
+use std::time::Duration;
 
 fn release(client: u8, ciaddr: Ipv4Addr) -> Vec<u8> {
     fixture::request(MessageType::Release, client, |header| header.ciaddr = ciaddr, &[])
@@ -19,12 +20,11 @@ fn a_client_passes_with_its_lease_and_until_its_release() {
     let mut release = |client, sender| {
         let octets = release(client, GIVEN);
         let (interface, sender) = (SUB0, mac(sender));
-        device.handle(ConcentratorEvent::ClientMessage {
-            interface,
-            sender,
+        device.handle(Event::ClientMessage(Request {
+            sender: Sender { interface, hardware: sender },
             is_unicast: true,
             octets: &octets,
-        })
+        }))
     };
     assert!(release(6, 6).is_empty() && release(5, 6).is_empty());
     assert_eq!(release(5, 5).len(), 1);
@@ -36,12 +36,11 @@ fn replies_of_strangers_are_dropped() {
     let mut device = Device::start(|_| {}, vec![]);
     let request = fixture::request(MessageType::Request, 5, |header| header.giaddr = GATEWAY, &[]);
     let reply = fixture::reply(&request, MessageType::Ack, GIVEN, &[(OptionCode(51), HOUR)]);
-    let source = SocketAddrV4::new(GIVEN, 67);
-    assert!(device.handle(ConcentratorEvent::ServerMessage { source, octets: &reply }).is_empty());
-    let event = ConcentratorEvent::PassingReply { interface: SUB0, source: GIVEN, octets: &reply };
-    device.handle(event);
+    let source = GIVEN;
+    assert!(device.handle(Event::ServerMessage { source, octets: &reply }).is_empty());
+    device.call(|it, now| it.passing_reply(now, SUB0, GIVEN, &reply));
     assert!(device.passing.is_empty() && device.asked.is_empty());
-    assert_eq!(device.concentrator.counters().dropped[&RelayDropReason::UnknownServer], 1);
+    assert_eq!(device.concentrator.counters.dropped[&RelayDropReason::UnknownServer], 1);
 }
 
 #[test]
@@ -52,10 +51,10 @@ fn a_unicast_renewal_prolongs_a_lease_and_makes_none() {
     let renew = fixture::request(MessageType::Request, 5, |header| header.ciaddr = GIVEN, &[]);
     let ack = fixture::reply(&renew, MessageType::Ack, GIVEN, &[(OptionCode(51), HOUR)]);
     let source = *SERVER.ip();
-    device.handle(ConcentratorEvent::PassingReply { interface: SUB0, source, octets: &ack });
+    device.call(|it, now| it.passing_reply(now, SUB0, source, &ack));
     device.wait(Duration::from_secs(2400));
     assert!(device.asked.is_empty(), "the renewal was seen");
-    device.handle(ConcentratorEvent::PassingReply { interface: SUB1, source, octets: &ack });
+    device.call(|it, now| it.passing_reply(now, SUB1, source, &ack));
     assert_eq!(device.asked, [GIVEN]);
     assert!(device.passes(SUB0, 5, GIVEN) && !device.passes(SUB1, 5, GIVEN));
 }
@@ -94,7 +93,7 @@ fn refused_hosts_of_attached_networks_are_asked_about() {
     // The address has a lease now, so a packet from another client causes no query.
     device.refused(SUB0, 6, GIVEN);
     assert_eq!(device.asked.len(), 1);
-    let last = device.concentrator.refusals().iter().next().expect("it is kept");
+    let last = device.concentrator.refusals.iter().next().expect("it is kept");
     assert_eq!(last.reason, RefusalReason::OtherClient);
 }
 
@@ -119,21 +118,21 @@ fn the_table_comes_back_from_a_server() {
     let records =
         (1..=100).map(|last| device.record(Some(last), Ipv4Addr::new(10, 9, 0, last), 60));
     let records = records.collect();
-    device.handle(ConcentratorEvent::Records(records));
-    device.handle(ConcentratorEvent::AllRecordsReceived);
+    device.handle(Event::Records(records));
+    device.handle(Event::AllRecordsReceived);
     assert_eq!((device.passing.len(), device.asked.len()), (100, 0));
     device.wait(Duration::from_secs(10));
     assert!(!device.is_open);
-    assert_eq!(device.reports, [OperatorReport::Recovered { subscribers_len: 100 }]);
+    assert_eq!(device.reports, [Report::Recovered { leases_len: 100 }]);
 }
 
 #[test]
 fn a_lease_that_only_one_server_names_is_asked_about() {
     let mut device = Device::start(|_| {}, vec![]);
     let old = device.record(Some(5), GIVEN, 600);
-    device.handle(ConcentratorEvent::Records(vec![old]));
-    device.handle(ConcentratorEvent::AllRecordsReceived);
-    device.handle(ConcentratorEvent::NamedBySome(vec![global(GIVEN)]));
+    device.handle(Event::Records(vec![old]));
+    device.handle(Event::AllRecordsReceived);
+    device.handle(Event::NamedBySome(vec![global(GIVEN)]));
     device.wait(Duration::from_millis(10));
     assert_eq!(device.asked, [GIVEN]);
     // The other server has its release.
@@ -149,7 +148,7 @@ fn without_table_and_server_everything_passes_until_one_answers() {
     assert!(!device.is_open);
     device.wait(Duration::from_millis(200));
     assert!(device.is_open);
-    device.handle(ConcentratorEvent::AllRecordsReceived);
+    device.handle(Event::AllRecordsReceived);
     assert!(!device.is_open);
     device.wait(Duration::from_secs(100));
     assert!(!device.is_open);
@@ -193,7 +192,7 @@ fn the_filter_closes_if_servers_answer_only_dhcp() {
     let mut early = Device::start(|_| {}, vec![]);
     early.lease(SUB0, 5, GIVEN);
     early.wait(Duration::from_secs(100));
-    assert!(!early.reports.contains(&OperatorReport::Opened));
+    assert!(!early.is_open);
 }
 
 #[test]
@@ -217,8 +216,8 @@ fn subscribers_from_before_the_start_pass_and_are_checked() {
     // The first address has no client, the second has another one, and the third is confirmed.
     let second = device.record(Some(9), Ipv4Addr::new(10, 9, 0, 6), 60);
     let third = device.record(Some(7), Ipv4Addr::new(10, 9, 0, 7), 60);
-    device.handle(ConcentratorEvent::Records(vec![second, third]));
-    device.handle(ConcentratorEvent::AllRecordsReceived);
+    device.handle(Event::Records(vec![second, third]));
+    device.handle(Event::AllRecordsReceived);
     device.wait(Duration::from_secs(1));
     assert_eq!(device.asked, [Ipv4Addr::new(10, 9, 0, 5)]);
     device.answer(Ipv4Addr::new(10, 9, 0, 5), vec![], 0);
@@ -230,16 +229,16 @@ fn subscribers_from_before_the_start_pass_and_are_checked() {
 fn two_servers_that_disagree_are_reported_and_one_client_passes() {
     let mut device = Device::start(|_| {}, vec![]);
     let (older, newer) = (device.record(Some(5), GIVEN, 600), device.record(Some(6), GIVEN, 60));
-    device.handle(ConcentratorEvent::Records(vec![older.clone()]));
-    device.handle(ConcentratorEvent::Records(vec![newer]));
-    device.handle(ConcentratorEvent::Records(vec![older]));
+    device.handle(Event::Records(vec![older.clone()]));
+    device.handle(Event::Records(vec![newer]));
+    device.handle(Event::Records(vec![older]));
     assert!(device.passes(SUB0, 6, GIVEN) && device.passing.len() == 1);
-    let (address, passes, refused) = (global(GIVEN), mac(6), mac(5));
-    let report = OperatorReport::AddressConflict { address, passes, refused };
+    let (key, passes, refused) = (global(GIVEN), mac(6).into(), mac(5).into());
+    let report = Report::Conflict { key, passes, refused };
     assert_eq!(device.reports, [report], "once");
     // Times within two seconds count as equal, so the servers are queried again.
     let same = device.record(Some(7), GIVEN, 61);
-    device.handle(ConcentratorEvent::Records(vec![same]));
+    device.handle(Event::Records(vec![same]));
     assert!(device.passes(SUB0, 6, GIVEN));
     device.wait(Duration::from_secs(60));
     assert_eq!(device.asked, [GIVEN]);
@@ -249,12 +248,10 @@ fn two_servers_that_disagree_are_reported_and_one_client_passes() {
 fn a_static_host_passes_whatever_servers_say() {
     let host = StaticHost { interface: SUB1, address: GIVEN, hardware: mac(5) };
     let mut device = Device::start(|settings| settings.static_hosts.push(host), vec![]);
-    let mut output = ConcentratorOutput::default();
-    device.concentrator.handle(device.now, ConcentratorEvent::Timer, &mut output);
     let record = device.record(Some(6), GIVEN, 60);
-    device.handle(ConcentratorEvent::Records(vec![record]));
+    device.handle(Event::Records(vec![record]));
     device.lease(SUB0, 6, GIVEN);
-    let holder = device.concentrator.subscribers().get(global(GIVEN)).expect("static");
+    let holder = device.concentrator.leases.get(global(GIVEN)).expect("static");
     assert_eq!((holder.state, holder.hardware), (SubscriberState::Static, mac(5)));
 }
 
@@ -264,14 +261,17 @@ fn messages_of_another_direction_are_dropped() {
     let request = fixture::request(MessageType::Discover, 5, |_: &mut Header| {}, &[]);
     assert!(
         device
-            .handle(ConcentratorEvent::ServerMessage { source: OTHER_SERVER, octets: &request })
+            .handle(Event::ServerMessage { source: *OTHER_SERVER.ip(), octets: &request })
             .is_empty()
     );
     let (interface, sender) = (SUB0, mac(5));
-    let event =
-        ConcentratorEvent::ClientMessage { interface, sender, is_unicast: false, octets: &[1; 30] };
+    let event = Event::ClientMessage(Request {
+        sender: Sender { interface, hardware: sender },
+        is_unicast: false,
+        octets: &[1; 30],
+    });
     assert!(device.handle(event).is_empty());
-    let dropped = &device.concentrator.counters().dropped;
+    let dropped = &device.concentrator.counters.dropped;
     assert_eq!(
         dropped[&RelayDropReason::WrongDirection] + dropped[&RelayDropReason::Undecodable],
         2
@@ -318,12 +318,11 @@ fn an_identity_counts_only_from_its_own_ethernet_address() {
     let sender = mac(6);
     let mut sent = |message_type, change: fn(&mut Header)| {
         let octets = fixture::request(message_type, 5, change, &[]);
-        let event = ConcentratorEvent::ClientMessage {
-            interface: SUB1,
-            sender,
+        let event = Event::ClientMessage(Request {
+            sender: Sender { interface: SUB1, hardware: sender },
             is_unicast: false,
             octets: &octets,
-        };
+        });
         device.handle(event).len()
     };
     assert_eq!(sent(MessageType::Request, |_| {}), 0);
@@ -338,21 +337,24 @@ fn a_client_that_moves_is_reported() {
     device.lease(SUB1, 5, GIVEN);
     assert!(device.passes(SUB1, 5, GIVEN) && !device.passes(SUB0, 5, GIVEN));
     let (address, hardware) = (global(GIVEN), mac(5));
-    let moved = OperatorReport::LeaseMoved { address, hardware, from: Some(SUB0), to: SUB1 };
-    assert_eq!(device.reports, [moved]);
+    let moved = LeaseMoved { address, hardware, from: Some(SUB0), to: SUB1 };
+    assert_eq!(device.reports, [Report::Family(moved)]);
 }
 
 #[test]
 fn a_standby_does_not_relay() {
     let mut device = Device::start(|_| {}, vec![]);
     let link = LinkAddresses { is_standby: true, ..fixture::link(SUB0) };
-    device.handle(ConcentratorEvent::LinksChanged(vec![(SUB0, link)]));
+    device.handle(Event::LinksChanged(vec![(SUB0, link)]));
     let octets = fixture::request(MessageType::Discover, 5, |_| {}, &[]);
     let (interface, sender) = (SUB0, mac(5));
-    let event =
-        ConcentratorEvent::ClientMessage { interface, sender, is_unicast: false, octets: &octets };
+    let event = Event::ClientMessage(Request {
+        sender: Sender { interface, hardware: sender },
+        is_unicast: false,
+        octets: &octets,
+    });
     assert!(device.handle(event).is_empty());
-    assert_eq!(device.concentrator.counters().dropped[&RelayDropReason::Standby], 1);
+    assert_eq!(device.concentrator.counters.dropped[&RelayDropReason::Standby], 1);
 }
 
 #[test]
@@ -374,7 +376,7 @@ fn a_slow_bulk_answer_does_not_restore_a_lease_that_an_operator_has_ended() {
         let lease = device.record(Some(5), GIVEN, 600);
         let end = ServerRecord { is_leased: false, ..lease.clone() };
         for record in [&lease, &end, &lease] {
-            device.handle(ConcentratorEvent::Records(vec![record.clone()]));
+            device.handle(Event::Records(vec![record.clone()]));
         }
         assert!(!device.passes(SUB0, 5, GIVEN));
         assert_eq!(device.asked, [GIVEN]);
@@ -388,7 +390,7 @@ fn an_end_that_seems_older_than_its_lease_is_checked() {
     let mut device = Device::start(|_| {}, vec![]);
     device.lease(SUB0, 5, GIVEN);
     let end = ServerRecord { is_leased: false, ..device.record(Some(5), GIVEN, 2) };
-    device.handle(ConcentratorEvent::Records(vec![end]));
+    device.handle(Event::Records(vec![end]));
     // The lease is as new as the first query, so only the answer to a second one counts.
     for _ in 0..2 {
         assert!(device.passes(SUB0, 5, GIVEN));
@@ -397,4 +399,61 @@ fn an_end_that_seems_older_than_its_lease_is_checked() {
         device.wait(Duration::from_secs(2));
     }
     assert!(!device.passes(SUB0, 5, GIVEN));
+}
+
+#[test]
+fn without_bulk_leasequery_an_ended_lease_passes_for_less_than_a_minute() {
+    let mut device = Device::start(|_| {}, vec![]);
+    let addresses: Vec<Ipv4Addr> = (2..200).map(|host| [10, 9, 0, host].into()).collect();
+    device.handle(Event::Records(
+        addresses.iter().map(|ip| device.record(Some(5), *ip, 10)).collect(),
+    ));
+    device.handle(Event::NoBulkLeasequery);
+    device.wait(COMPARE_EVERY - Duration::from_millis(100));
+    device.asked.clear();
+    for _ in 0..2 {
+        device.wait(COMPARE_EVERY);
+        assert_eq!(std::mem::take(&mut device.asked), addresses);
+        for ip in &addresses {
+            device.answer(*ip, vec![device.record(Some(5), *ip, 10)], 0);
+        }
+    }
+    device.wait(COMPARE_EVERY);
+    device.answer(addresses[7], vec![], 0);
+    assert!(!device.passes(SUB0, 5, addresses[7]) && device.passes(SUB0, 5, addresses[8]));
+
+    device.answer(addresses[8], vec![device.record(Some(5), addresses[8], 10)], 0);
+    device.handle(Event::AllRecordsReceived);
+    device.asked.clear();
+    device.wait(2 * COMPARE_EVERY);
+    assert!(device.asked.is_empty());
+}
+
+#[test]
+fn while_a_server_is_off_a_lease_ends_only_at_a_server_that_had_it() {
+    let ip = Ipv4Addr::new(10, 9, 0, 7);
+    // The server that answers, the age of the lease of an hour, and whether it still passes.
+    for (server, age, passes) in [(0, 10, false), (1, 10, true), (0, 3554, true)] {
+        let mut device = Device::start(|_| {}, vec![]);
+        device.handle(Event::Records(vec![device.record(Some(5), ip, age)]));
+        device.handle(Event::NoBulkLeasequery);
+        device.wait(COMPARE_EVERY + Duration::from_millis(100));
+        let server = ServerSet::of(server);
+        let free = device.record(None, ip, 0);
+        device.answer(ip, vec![ServerRecord { server, last_transaction: None, ..free }], 1);
+        assert_eq!(device.passes(SUB0, 5, ip), passes, "{server:?} {age}");
+    }
+}
+
+#[test]
+fn a_renewal_is_known_only_to_the_server_that_reports_it() {
+    let ip = Ipv4Addr::new(10, 9, 0, 7);
+    let mut device = Device::start(|_| {}, vec![]);
+    let renewed = ServerRecord { server: ServerSet::of(1), ..device.record(Some(5), ip, 10) };
+    device.handle(Event::Records(vec![device.record(Some(5), ip, 1800), renewed]));
+    device.handle(Event::NoBulkLeasequery);
+    device.wait(COMPARE_EVERY + Duration::from_millis(100));
+    let free = ServerRecord { last_transaction: None, ..device.record(None, ip, 0) };
+    device.answer(ip, vec![free], 1);
+    assert!(device.passes(SUB0, 5, ip));
 }

@@ -5,84 +5,66 @@
 //! and after it. The resulting [`GuardChange`]s are all that the kernel needs.
 
 use crate::boot_time::BootTime;
-use crate::merging::SAME_TIME;
 use crate::settings::{InterfaceIndex, ServerSet};
+use crate::tracking::order::SAME_TIME;
+use crate::tracking::{LeaseStatus, SubscriberState, Table};
+use crate::vpns::VpnIndex;
 use server_link::EthernetAddress;
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 use std::net::Ipv4Addr;
 use std::ops::Bound::{Excluded, Unbounded};
 
-/// A VPN, by the position of its name in the settings. 0 is the global one.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct VpnIndex(pub u16);
-
 /// An address in its VPN.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct SubscriberAddress {
+pub(crate) struct SubscriberAddress {
     /// The VPN.
-    pub vpn: VpnIndex,
+    pub(crate) vpn: VpnIndex,
     /// The address.
-    pub ip: Ipv4Addr,
+    pub(crate) ip: Ipv4Addr,
+}
+
+impl fmt::Display for SubscriberAddress {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.ip.fmt(formatter)
+    }
 }
 
 /// The client that has an address.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Subscriber {
+pub(crate) struct Subscriber {
     /// How certain the lease is.
-    pub state: SubscriberState,
+    pub(crate) state: SubscriberState,
     /// The client's Ethernet address.
-    pub hardware: EthernetAddress,
+    pub(crate) hardware: EthernetAddress,
     /// `None`: only a server has named the client, with a circuit-id that no interface has.
-    pub interface: Option<InterfaceIndex>,
+    pub(crate) interface: Option<InterfaceIndex>,
     /// Option 61.
-    pub client_id: Option<Box<[u8]>>,
+    pub(crate) client_id: Option<Box<[u8]>>,
     /// Sub-option 2 of option 82.
-    pub remote_id: Option<Box<[u8]>>,
+    pub(crate) remote_id: Option<Box<[u8]>>,
     /// The end of the lease.
-    pub ends: BootTime,
+    pub(crate) ends: BootTime,
     /// The client's last transaction. `None` if no server has reported it.
-    pub last_transaction: Option<BootTime>,
-}
-
-/// How certain a lease is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum SubscriberState {
-    /// A server has reported it, and it has not ended.
-    Leased,
-    /// The lease is from an earlier run, or has ended without a message. The servers are queried.
-    /// The subscriber stays permitted until they answer, but at most until this time.
-    Doubtful(BootTime),
-    /// The lease is in relay.toml.
-    Static,
-}
-
-impl SubscriberState {
-    /// Returns its name in lists and metrics.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            SubscriberState::Leased => "leased",
-            SubscriberState::Doubtful(_) => "doubtful",
-            SubscriberState::Static => "static",
-        }
-    }
+    pub(crate) last_transaction: Option<BootTime>,
 }
 
 /// A host that is permitted or refused from now on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct GuardChange {
+pub(crate) struct GuardChange {
     /// True if it is permitted.
-    pub passes: bool,
+    pub(crate) passes: bool,
     /// Its address.
-    pub address: SubscriberAddress,
+    pub(crate) address: SubscriberAddress,
     /// Its interface.
-    pub interface: InterfaceIndex,
+    pub(crate) interface: InterfaceIndex,
     /// Its Ethernet address.
-    pub hardware: EthernetAddress,
+    pub(crate) hardware: EthernetAddress,
 }
 
 /// All subscribers.
 #[derive(Debug, Default)]
-pub struct Subscribers {
+pub(crate) struct Subscribers {
     by_address: BTreeMap<SubscriberAddress, Entry>,
     /// The time of the next check of each address.
     wakes: BTreeSet<(BootTime, SubscriberAddress)>,
@@ -97,38 +79,56 @@ struct Entry {
     known_to: ServerSet,
 }
 
+impl Entry {
+    fn status(&self) -> LeaseStatus {
+        let Subscriber { state, ends, last_transaction, .. } = self.subscriber;
+        LeaseStatus { state, ends, last_transaction, known_to: self.known_to }
+    }
+}
+
+impl Table<SubscriberAddress> for Subscribers {
+    fn len(&self) -> usize {
+        self.by_address.len()
+    }
+
+    fn covering(&self, address: SubscriberAddress) -> Option<LeaseStatus> {
+        self.by_address.get(&address).map(Entry::status)
+    }
+
+    fn after(
+        &self,
+        address: Option<SubscriberAddress>,
+    ) -> impl Iterator<Item = (SubscriberAddress, LeaseStatus)> {
+        let range = self.by_address.range((address.map_or(Unbounded, Excluded), Unbounded));
+        range.map(|(address, entry)| (*address, entry.status()))
+    }
+
+    fn remove(&mut self, address: SubscriberAddress) {
+        self.set(address, None);
+    }
+
+    fn next_wake(&self) -> Option<BootTime> {
+        self.wakes.first().map(|(wake_at, _)| *wake_at)
+    }
+}
+
 impl Subscribers {
     /// Returns the client of an address.
-    pub fn get(&self, address: SubscriberAddress) -> Option<&Subscriber> {
+    pub(crate) fn get(&self, address: SubscriberAddress) -> Option<&Subscriber> {
         self.by_address.get(&address).map(|entry| &entry.subscriber)
     }
 
     /// Returns every subscriber, by VPN and address.
-    pub fn iter(&self) -> impl Iterator<Item = (SubscriberAddress, &Subscriber)> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (SubscriberAddress, &Subscriber)> {
         self.by_address.iter().map(|(address, entry)| (*address, &entry.subscriber))
     }
 
-    /// Does the same, beginning after this address.
-    pub fn after(
-        &self,
-        address: Option<SubscriberAddress>,
-    ) -> impl Iterator<Item = (SubscriberAddress, &Subscriber)> {
-        let range = self.by_address.range((address.map_or(Unbounded, Excluded), Unbounded));
-        range.map(|(address, entry)| (*address, &entry.subscriber))
-    }
-
-    /// Returns the number of subscribers.
-    pub fn len(&self) -> usize {
-        self.by_address.len()
-    }
-
-    /// True if there are none.
-    pub fn is_empty(&self) -> bool {
-        self.by_address.is_empty()
-    }
-
     /// Sets the client of an address, and the time of its next check. `None`: no client has it.
-    pub fn set(&mut self, address: SubscriberAddress, holder: Option<(Subscriber, BootTime)>) {
+    pub(crate) fn set(
+        &mut self,
+        address: SubscriberAddress,
+        holder: Option<(Subscriber, BootTime)>,
+    ) {
         let wake_at = holder.as_ref().map(|(_, wake_at)| *wake_at);
         let before = match holder {
             Some((subscriber, wake_at)) => {
@@ -158,44 +158,26 @@ impl Subscribers {
     }
 
     /// Records that this server has the lease that the table has for an address.
-    pub fn add_known_to(&mut self, address: SubscriberAddress, server: ServerSet) {
+    pub(crate) fn add_known_to(&mut self, address: SubscriberAddress, server: ServerSet) {
         if let Some(entry) = self.by_address.get_mut(&address) {
             entry.known_to.add(server);
         }
     }
 
-    /// True if one of these servers has reported the lease of an address, and its end is still to
-    /// come.
-    pub fn is_running_at(
-        &self,
-        now: BootTime,
-        address: SubscriberAddress,
-        servers: ServerSet,
-    ) -> bool {
-        self.by_address.get(&address).is_some_and(|entry| {
-            entry.known_to.overlaps(servers) && entry.subscriber.ends > now.plus(SAME_TIME)
-        })
-    }
-
-    /// Returns the time of the next check.
-    pub fn next_wake(&self) -> Option<BootTime> {
-        self.wakes.first().map(|(wake_at, _)| *wake_at)
-    }
-
     /// Returns an address whose check is due. It is not returned again before [`Subscribers::set`].
-    pub fn pop_due(&mut self, now: BootTime) -> Option<SubscriberAddress> {
+    pub(crate) fn pop_due(&mut self, now: BootTime) -> Option<SubscriberAddress> {
         let first = self.wakes.first().copied().filter(|(wake_at, _)| *wake_at <= now)?;
         self.wakes.remove(&first);
         Some(first.1)
     }
 
     /// Returns all permitted hosts.
-    pub fn all_passing(&self) -> Vec<GuardChange> {
+    pub(crate) fn all_passing(&self) -> Vec<GuardChange> {
         self.iter().filter_map(|(address, subscriber)| passing(address, subscriber)).collect()
     }
 
     /// Returns the changes for the kernel since the last call.
-    pub fn take_changes(&mut self) -> Vec<GuardChange> {
+    pub(crate) fn take_changes(&mut self) -> Vec<GuardChange> {
         std::mem::take(&mut self.changes)
     }
 }

@@ -3,13 +3,12 @@
 //! A DHCPACK adds or extends a lease. A DHCPRELEASE or DHCPDECLINE of its own client ends it. A
 //! DHCPNAK changes nothing, because anybody can cause one for any address.
 
-use crate::address_queries::Sender;
+use super::concentrator::{Concentrator, LeaseMoved};
+use super::subscribers::{Subscriber, SubscriberAddress};
 use crate::boot_time::BootTime;
-use crate::concentrator::Concentrator;
 use crate::drop_reason::RelayDropReason;
-use crate::event::{ConcentratorAction, ConcentratorOutput, OperatorReport};
 use crate::settings::{InterfaceIndex, ServerSet};
-use crate::subscribers::{Subscriber, SubscriberAddress, SubscriberState};
+use crate::tracking::{Action, Report, Sender, SubscriberState};
 use server_link::EthernetAddress;
 use server_wire::{Message, MessageType, OptionCode};
 use std::net::Ipv4Addr;
@@ -26,11 +25,10 @@ impl Concentrator {
         interface: InterfaceIndex,
         server: ServerSet,
         message: &Message<'_>,
-        output: &mut ConcentratorOutput,
     ) {
         let Some((ip, hardware, ends)) = lease_in(message, now) else { return };
-        let address = SubscriberAddress { vpn: self.vpn_of(interface), ip };
-        let before = self.subscribers.get(address);
+        let address = self.key(interface, ip);
+        let before = self.leases.get(address);
         if before.is_some_and(|held| held.state == SubscriberState::Static) {
             return;
         }
@@ -38,13 +36,8 @@ impl Concentrator {
             && before.state == SubscriberState::Leased
             && before.interface.is_some_and(|before| before != interface)
         {
-            let report = OperatorReport::LeaseMoved {
-                address,
-                hardware,
-                from: before.interface,
-                to: interface,
-            };
-            output.actions.push(ConcentratorAction::Report(report));
+            let report = LeaseMoved { address, hardware, from: before.interface, to: interface };
+            self.actions.push(Action::Report(Report::Family(report)));
         }
         let option = |code| message.option(code).map(Box::from);
         let relay = message.relay_agent_information();
@@ -57,8 +50,7 @@ impl Concentrator {
             ends,
             last_transaction: Some(now),
         };
-        self.endings.remove(address);
-        self.queries.clear_negative(address);
+        self.mark_leased(address);
         self.hold(now, address, holder, server);
     }
 
@@ -70,16 +62,15 @@ impl Concentrator {
         interface: InterfaceIndex,
         source: Ipv4Addr,
         octets: &[u8],
-        output: &mut ConcentratorOutput,
     ) {
         let Ok(message) = Message::decode(octets) else { return };
         let Some((ip, hardware, ends)) = lease_in(&message, now) else { return };
         if !self.is_server(source) {
             return;
         }
-        self.server_serves(now, output);
-        let address = SubscriberAddress { vpn: self.vpn_of(interface), ip };
-        let holder = self.subscribers.get(address).cloned();
+        self.server_serves(now);
+        let address = self.key(interface, ip);
+        let holder = self.leases.get(address).cloned();
         match holder {
             Some(holder) if holder.state == SubscriberState::Static => {}
             Some(holder) if holder.hardware == hardware && holder.interface == Some(interface) => {
@@ -89,7 +80,7 @@ impl Concentrator {
             }
             _ => {
                 self.queries.clear_negative(address);
-                self.ask(now, address, Some(Sender { interface, hardware }), output);
+                self.ask(now, address, Some(Sender { interface, hardware }));
             }
         }
     }
@@ -112,27 +103,20 @@ impl Concentrator {
         // On an interface that is not trusted, this is the address of the sender.
         let hardware = EthernetAddress::try_from(message.header.chaddr()).ok();
         let (Some(ip), Some(hardware)) = (ip, hardware) else { return Ok(()) };
-        let interface = sender.interface;
-        let address = SubscriberAddress { vpn: self.vpn_of(interface), ip };
-        match self.release(now, address, Sender { interface, hardware }) {
+        match self.release(now, Sender { hardware, ..sender }, ip) {
             true => Ok(()),
             false => Err(RelayDropReason::ForgedRelease),
         }
     }
 
     /// Ends the lease of an address for this client. Returns false if another client has it.
-    pub(crate) fn release(
-        &mut self,
-        now: BootTime,
-        address: SubscriberAddress,
-        client: Sender,
-    ) -> bool {
-        let Some(holder) = self.subscribers.get(address) else { return true };
+    pub(crate) fn release(&mut self, now: BootTime, client: Sender, ip: Ipv4Addr) -> bool {
+        let address = self.key(client.interface, ip);
+        let Some(holder) = self.leases.get(address) else { return true };
         let is_holder = holder.hardware == client.hardware
             && holder.interface.is_none_or(|interface| interface == client.interface);
         if is_holder && holder.state != SubscriberState::Static {
-            self.endings.add(address, now);
-            self.subscribers.set(address, None);
+            self.end(now, address);
         }
         is_holder
     }
@@ -148,8 +132,8 @@ impl Concentrator {
         let wake_at = self.wake_of(address, &holder);
         // The servers have just been queried about a lease that is near its end.
         let wake_at = if wake_at > now { wake_at } else { holder.ends };
-        self.subscribers.set(address, Some((holder, wake_at)));
-        self.subscribers.add_known_to(address, server);
+        self.leases.set(address, Some((holder, wake_at)));
+        self.leases.add_known_to(address, server);
     }
 
     /// Returns the time at which the lease must be checked. If renewals may not be seen, that is

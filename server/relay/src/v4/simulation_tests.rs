@@ -3,12 +3,12 @@
 //! At every moment, a host that never got a lease is refused. Once both servers have the same data
 //! again and answer, exactly the clients with a lease are permitted.
 
-use crate::event::ConcentratorEvent;
+use super::merging::ServerRecord;
+use super::subscribers::Subscriber;
+use super::test_device::{Device, SUB0, SUB1, global};
 use crate::fixture::mac;
-use crate::merging::ServerRecord;
 use crate::settings::ServerSet;
-use crate::subscribers::{Subscriber, SubscriberState};
-use crate::test_device::{Device, SUB0, SUB1, global};
+use crate::tracking::{Event, Sender, SubscriberState};
 use crate::{BootTime, fixture};
 use server_requestor::Draw;
 use server_wire::{MessageType, OptionCode};
@@ -101,12 +101,10 @@ impl World {
                 if let Some((ip, known)) = lease.map(|(ip, known)| (*ip, *known)) {
                     let known = Known { is_released: true, last_transaction: now, ..known };
                     self.write(server, ip, known);
-                    let hardware = mac(client);
-                    let event =
-                        ConcentratorEvent::PassingRelease { interface, address: ip, hardware };
+                    let sender = Sender { interface, hardware: mac(client) };
                     // The frame may be lost.
                     if self.below(3) > 0 {
-                        self.device.handle(event);
+                        self.device.call(|it, now| it.release(now, sender, ip));
                     }
                 }
             }
@@ -146,11 +144,7 @@ impl World {
             let octets = fixture::reply(&request, MessageType::Ack, ip, &options);
             let interface = if ip.octets()[2] == 0 { SUB0 } else { SUB1 };
             let source = *fixture::SERVER.ip();
-            self.device.handle(ConcentratorEvent::PassingReply {
-                interface,
-                source,
-                octets: &octets,
-            });
+            self.device.call(|it, now| it.passing_reply(now, interface, source, &octets));
         }
     }
 
@@ -209,8 +203,8 @@ impl World {
                 let known = self.servers[server].known.clone();
                 let records =
                     known.iter().map(|(ip, known)| self.record(server, *ip, known)).collect();
-                self.device.handle(ConcentratorEvent::Records(records));
-                self.device.handle(ConcentratorEvent::AllRecordsReceived);
+                self.device.handle(Event::Records(records));
+                self.device.handle(Event::AllRecordsReceived);
             }
         }
     }
