@@ -20,6 +20,15 @@ impl Networks {
         self.lengths.insert(length);
     }
 
+    /// Adds an interface to the known networks that contain this address.
+    pub(crate) fn join(&mut self, vpn: VpnIndex, interface: InterfaceIndex, ip: IpAddr) {
+        for &length in &self.lengths {
+            if let Some(only) = self.interfaces.get_mut(&(vpn, length, leading_bits(ip, length))) {
+                only.take_if(|first| *first != interface);
+            }
+        }
+    }
+
     /// True if the address is in a network of any interface of the VPN.
     pub(crate) fn contains(&self, vpn: VpnIndex, ip: IpAddr) -> bool {
         self.around(vpn, ip).next().is_some()

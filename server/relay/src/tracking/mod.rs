@@ -10,10 +10,14 @@ mod endings;
 mod event;
 mod family;
 pub(crate) mod order;
+#[cfg(test)]
+mod policy_tests;
 mod queries;
 pub(crate) mod recovery;
 pub(crate) mod refusals;
 mod sweep;
+#[cfg(test)]
+mod test_rig;
 mod tracker;
 
 pub(crate) use answers::{ASK_DOUBTFUL_AFTER, ASK_DOUBTFUL_EVERY};

@@ -38,8 +38,6 @@ pub(crate) struct OpenQuery {
     pub(crate) asked_at: BootTime,
     /// The host that led to it.
     pub(crate) sender: Option<Sender>,
-    /// The interface to which the kernel routes a packet that waits for the answer.
-    pub(crate) route: Option<InterfaceIndex>,
 }
 
 /// The open and the planned queries.
@@ -72,7 +70,7 @@ impl<K: Copy + Ord> AddressQueries<K> {
         let is_new = !self.negative.contains_key(&address) && !self.asked.contains_key(&address);
         let may_ask = is_new && self.asked.len() < ASKED_MAX;
         if may_ask {
-            self.asked.insert(address, OpenQuery { asked_at: now, sender, route: None });
+            self.asked.insert(address, OpenQuery { asked_at: now, sender });
         }
         may_ask
     }
@@ -125,16 +123,6 @@ impl<K: Copy + Ord> AddressQueries<K> {
     /// Returns the host that led to the query about an address.
     pub(crate) fn sender(&self, address: K) -> Option<Sender> {
         self.asked.get(&address)?.sender
-    }
-
-    /// Records that a packet for an address waits at this interface, if its query is open.
-    pub(crate) fn set_route(&mut self, address: K, route: Option<InterfaceIndex>) {
-        self.asked.entry(address).and_modify(|query| query.route = route);
-    }
-
-    /// Returns the interface at which a packet waits for the query about an address.
-    pub(crate) fn route(&self, address: K) -> Option<InterfaceIndex> {
-        self.asked.get(&address)?.route
     }
 
     /// Ends a query and returns it.

@@ -66,10 +66,12 @@ impl Concentrator {
         let before = before.and_then(|before| before.interface);
         let by_packet = sender.filter(|sender| sender.hardware == hardware);
         let by_packet = by_packet.map(|sender| sender.interface);
+        // A redundant relay agent has circuit-ids of its own, which may equal ours for other links.
+        let on_link = by_circuit.filter(|found| self.is_attached_to(*found, address.ip));
         let holder = Subscriber {
             state: SubscriberState::Leased,
             hardware,
-            interface: by_circuit.or(before).or(by_packet).or(self.queries.route(address)),
+            interface: on_link.or(before).or(by_packet).or(self.route_of(address)).or(by_circuit),
             client_id: record.client_id,
             remote_id: record.remote_id,
             ends: record.ends,

@@ -1,7 +1,7 @@
 use super::*;
 use crate::fixture::{self, GATEWAY, OTHER_SERVER, SERVER, mac};
 use crate::settings::StaticHost;
-use crate::tracking::{COMPARE_EVERY, Event, Report};
+use crate::tracking::{Event, Report};
 use crate::v4::merging::ServerRecord;
 use crate::v4::test_device::{Device, GIVEN, HOUR, SUB0, SUB1, global};
 use server_wire::{Header, MessageType, OptionCode};
@@ -98,83 +98,6 @@ fn refused_hosts_of_attached_networks_are_asked_about() {
 }
 
 #[test]
-fn nobody_new_passes_until_a_server_says_so() {
-    let mut device = Device::start(|_| {}, vec![]);
-    device.wait(Duration::from_secs(1));
-    device.refused(SUB0, 5, GIVEN);
-    device.answer(GIVEN, vec![], 1);
-    assert!(device.passing.is_empty());
-    device.refused(SUB0, 5, GIVEN);
-    assert_eq!(device.asked.len(), 1, "not at once");
-    device.wait(Duration::from_secs(11));
-    device.refused(SUB0, 5, GIVEN);
-    assert_eq!(device.asked.len(), 2);
-}
-
-#[test]
-fn the_table_comes_back_from_a_server() {
-    let mut device = Device::start(|_| {}, vec![]);
-    device.refused(SUB0, 9, Ipv4Addr::new(10, 9, 0, 9));
-    let records =
-        (1..=100).map(|last| device.record(Some(last), Ipv4Addr::new(10, 9, 0, last), 60));
-    let records = records.collect();
-    device.handle(Event::Records(records));
-    device.handle(Event::AllRecordsReceived);
-    assert_eq!((device.passing.len(), device.asked.len()), (100, 0));
-    device.wait(Duration::from_secs(10));
-    assert!(!device.is_open);
-    assert_eq!(device.reports, [Report::Recovered { leases_len: 100 }]);
-}
-
-#[test]
-fn a_lease_that_only_one_server_names_is_asked_about() {
-    let mut device = Device::start(|_| {}, vec![]);
-    let old = device.record(Some(5), GIVEN, 600);
-    device.handle(Event::Records(vec![old]));
-    device.handle(Event::AllRecordsReceived);
-    device.handle(Event::NamedBySome(vec![global(GIVEN)]));
-    device.wait(Duration::from_millis(10));
-    assert_eq!(device.asked, [GIVEN]);
-    // The other server has its release.
-    let released = device.record(None, GIVEN, 60);
-    device.answer(GIVEN, vec![released], 0);
-    assert!(device.passing.is_empty());
-}
-
-#[test]
-fn without_table_and_server_everything_passes_until_one_answers() {
-    let mut device = Device::start(|_| {}, vec![]);
-    device.wait(Duration::from_millis(2900));
-    assert!(!device.is_open);
-    device.wait(Duration::from_millis(200));
-    assert!(device.is_open);
-    device.handle(Event::AllRecordsReceived);
-    assert!(!device.is_open);
-    device.wait(Duration::from_secs(100));
-    assert!(!device.is_open);
-    let mut closed = Device::start(|settings| settings.guard.opens_without_server = false, vec![]);
-    closed.wait(Duration::from_secs(100));
-    assert!(!closed.is_open);
-}
-
-#[test]
-fn a_lease_is_missed_if_a_server_named_it_before_or_it_is_new() {
-    let mut device = Device::start(|_| {}, vec![]);
-    let [kept, ended, foreign, new] =
-        [1, 2, 3, 4].map(|last| global(Ipv4Addr::new(10, 9, 0, 10 + last)));
-    for (client, address) in (1..).zip([kept, ended, foreign]) {
-        device.lease(SUB0, client, address.ip);
-    }
-    device.wait(Duration::from_secs(10));
-    let since = device.now;
-    device.lease(SUB0, 4, new.ip);
-    assert_eq!(
-        device.concentrator.missing(&[kept].into(), &[kept, ended].into(), since),
-        [ended, new]
-    );
-}
-
-#[test]
 fn the_filter_closes_if_servers_answer_only_dhcp() {
     let mut device = Device::start(|_| {}, vec![]);
     device.wait(Duration::from_secs(100));
@@ -223,25 +146,6 @@ fn subscribers_from_before_the_start_pass_and_are_checked() {
     device.answer(Ipv4Addr::new(10, 9, 0, 5), vec![], 0);
     assert!(device.passes(SUB0, 9, Ipv4Addr::new(10, 9, 0, 6)));
     assert!(device.passes(SUB0, 7, GIVEN) && device.passing.len() == 2);
-}
-
-#[test]
-fn two_servers_that_disagree_are_reported_and_one_client_passes() {
-    let mut device = Device::start(|_| {}, vec![]);
-    let (older, newer) = (device.record(Some(5), GIVEN, 600), device.record(Some(6), GIVEN, 60));
-    device.handle(Event::Records(vec![older.clone()]));
-    device.handle(Event::Records(vec![newer]));
-    device.handle(Event::Records(vec![older]));
-    assert!(device.passes(SUB0, 6, GIVEN) && device.passing.len() == 1);
-    let (key, passes, refused) = (global(GIVEN), mac(6).into(), mac(5).into());
-    let report = Report::Conflict { key, passes, refused };
-    assert_eq!(device.reports, [report], "once");
-    // Times within two seconds count as equal, so the servers are queried again.
-    let same = device.record(Some(7), GIVEN, 61);
-    device.handle(Event::Records(vec![same]));
-    assert!(device.passes(SUB0, 6, GIVEN));
-    device.wait(Duration::from_secs(60));
-    assert_eq!(device.asked, [GIVEN]);
 }
 
 #[test]
@@ -370,22 +274,6 @@ fn a_kernel_that_refuses_a_subscriber_gets_the_whole_table() {
 }
 
 #[test]
-fn a_slow_bulk_answer_does_not_restore_a_lease_that_an_operator_has_ended() {
-    for is_leased_again in [false, true] {
-        let mut device = Device::start(|_| {}, vec![]);
-        let lease = device.record(Some(5), GIVEN, 600);
-        let end = ServerRecord { is_leased: false, ..lease.clone() };
-        for record in [&lease, &end, &lease] {
-            device.handle(Event::Records(vec![record.clone()]));
-        }
-        assert!(!device.passes(SUB0, 5, GIVEN));
-        assert_eq!(device.asked, [GIVEN]);
-        device.answer(GIVEN, vec![if is_leased_again { lease } else { end }], 0);
-        assert_eq!(device.passes(SUB0, 5, GIVEN), is_leased_again);
-    }
-}
-
-#[test]
 fn an_end_that_seems_older_than_its_lease_is_checked() {
     let mut device = Device::start(|_| {}, vec![]);
     device.lease(SUB0, 5, GIVEN);
@@ -399,61 +287,4 @@ fn an_end_that_seems_older_than_its_lease_is_checked() {
         device.wait(Duration::from_secs(2));
     }
     assert!(!device.passes(SUB0, 5, GIVEN));
-}
-
-#[test]
-fn without_bulk_leasequery_an_ended_lease_passes_for_less_than_a_minute() {
-    let mut device = Device::start(|_| {}, vec![]);
-    let addresses: Vec<Ipv4Addr> = (2..200).map(|host| [10, 9, 0, host].into()).collect();
-    device.handle(Event::Records(
-        addresses.iter().map(|ip| device.record(Some(5), *ip, 10)).collect(),
-    ));
-    device.handle(Event::NoBulkLeasequery);
-    device.wait(COMPARE_EVERY - Duration::from_millis(100));
-    device.asked.clear();
-    for _ in 0..2 {
-        device.wait(COMPARE_EVERY);
-        assert_eq!(std::mem::take(&mut device.asked), addresses);
-        for ip in &addresses {
-            device.answer(*ip, vec![device.record(Some(5), *ip, 10)], 0);
-        }
-    }
-    device.wait(COMPARE_EVERY);
-    device.answer(addresses[7], vec![], 0);
-    assert!(!device.passes(SUB0, 5, addresses[7]) && device.passes(SUB0, 5, addresses[8]));
-
-    device.answer(addresses[8], vec![device.record(Some(5), addresses[8], 10)], 0);
-    device.handle(Event::AllRecordsReceived);
-    device.asked.clear();
-    device.wait(2 * COMPARE_EVERY);
-    assert!(device.asked.is_empty());
-}
-
-#[test]
-fn while_a_server_is_off_a_lease_ends_only_at_a_server_that_had_it() {
-    let ip = Ipv4Addr::new(10, 9, 0, 7);
-    // The server that answers, the age of the lease of an hour, and whether it still passes.
-    for (server, age, passes) in [(0, 10, false), (1, 10, true), (0, 3554, true)] {
-        let mut device = Device::start(|_| {}, vec![]);
-        device.handle(Event::Records(vec![device.record(Some(5), ip, age)]));
-        device.handle(Event::NoBulkLeasequery);
-        device.wait(COMPARE_EVERY + Duration::from_millis(100));
-        let server = ServerSet::of(server);
-        let free = device.record(None, ip, 0);
-        device.answer(ip, vec![ServerRecord { server, last_transaction: None, ..free }], 1);
-        assert_eq!(device.passes(SUB0, 5, ip), passes, "{server:?} {age}");
-    }
-}
-
-#[test]
-fn a_renewal_is_known_only_to_the_server_that_reports_it() {
-    let ip = Ipv4Addr::new(10, 9, 0, 7);
-    let mut device = Device::start(|_| {}, vec![]);
-    let renewed = ServerRecord { server: ServerSet::of(1), ..device.record(Some(5), ip, 10) };
-    device.handle(Event::Records(vec![device.record(Some(5), ip, 1800), renewed]));
-    device.handle(Event::NoBulkLeasequery);
-    device.wait(COMPARE_EVERY + Duration::from_millis(100));
-    let free = ServerRecord { last_transaction: None, ..device.record(None, ip, 0) };
-    device.answer(ip, vec![free], 1);
-    assert!(device.passes(SUB0, 5, ip));
 }

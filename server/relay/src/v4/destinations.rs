@@ -19,10 +19,7 @@ impl Concentrator {
             }
             let route = self.route_of(address);
             match (self.leases.get(address), route) {
-                (None, _) => {
-                    self.ask(now, address, None);
-                    self.queries.set_route(address, route);
-                }
+                (None, _) => self.ask(now, address, None),
                 (Some(Subscriber { interface: None, .. }), Some(interface)) => {
                     self.found_at(now, address, interface);
                 }
@@ -33,7 +30,7 @@ impl Concentrator {
 
     /// Returns the only interface that has the network of this address. With host routes there is
     /// none, because another concentrator may have the same network.
-    fn route_of(&self, address: SubscriberAddress) -> Option<InterfaceIndex> {
+    pub(super) fn route_of(&self, address: SubscriberAddress) -> Option<InterfaceIndex> {
         let only = self.networks.only_interface(address.vpn, address.ip.into());
         only.filter(|_| !self.settings.guard.host_routes)
     }

@@ -1,8 +1,6 @@
 //! The DHCPv6 relay agent: which messages are relayed, in which Relay-forward, and to which
-//! interface a Relay-reply or a server's relay data belongs.
+//! interface a Relay-reply belongs.
 
-use super::answers::Location;
-use super::leases::Attachment;
 use crate::circuits::Circuits;
 use crate::drop_reason::RelayDropReason;
 use crate::settings::{ConcentratorSettings, InterfaceIndex};
@@ -18,7 +16,7 @@ use std::net::{Ipv6Addr, SocketAddrV6};
 use std::sync::Arc;
 
 /// The hardware type of Ethernet in option 79.
-const ETHERNET: u16 = 1;
+pub(super) const ETHERNET: u16 = 1;
 /// The enterprise number in our Remote-ID: that of the Broadband Forum, which access nodes use.
 const REMOTE_ID_ENTERPRISE: u32 = 3561;
 
@@ -177,36 +175,6 @@ impl Agent6 {
         let mut same = all.filter(|it| self.link_address(*it) == Some(layer.header.link_address));
         same.next().filter(|_| same.next().is_none())
     }
-
-    /// Returns where the client with this relay data is.
-    /// A layer with another Relay-ID counts if it names one of our links: it is from the device
-    /// that this one has replaced, or from a second router on that link.
-    pub(crate) fn locate(&self, layers: &RelayLayers<'_>) -> Location {
-        let is_ours = |layer: &RelayLayer<'_>| {
-            layer.options.get(OptionCode::RELAY_ID) == Some(&self.relay_id)
-        };
-        let found = layers.outwards().rev().find_map(|layer| {
-            let next_hop = layer.header.peer_address;
-            // A bridging relay agent below has the same peer (RFC 6221).
-            let mut of_peer = layers.outwards().filter(|it| it.header.peer_address == next_hop);
-            let hardware = of_peer.find_map(ethernet_address);
-            let interface = self.interface_of(layer, |_| hardware)?;
-            let is_here = is_ours(layer)
-                || self.link(interface).has_on_link(layer.header.link_address.into());
-            is_here.then_some(Attachment { interface, next_hop: Some(next_hop), hardware })
-        });
-        match found {
-            Some(at) => Location::Here(at),
-            // After a change of `circuit_id`, our own layers name no interface.
-            None if layers.is_empty() || layers.outwards().any(is_ours) => Location::Unknown,
-            None => Location::Elsewhere,
-        }
-    }
-}
-
-fn ethernet_address(layer: &RelayLayer<'_>) -> Option<EthernetAddress> {
-    let (hardware_type, address) = layer.client_link_layer_address()?;
-    address.try_into().ok().filter(|_| hardware_type == ETHERNET)
 }
 
 /// Refuses the types that no subscriber may send to a server. Unknown ones pass [Z-01].

@@ -9,8 +9,6 @@ use crate::boot_time::BootTime;
 use crate::settings::ServerSet;
 use crate::tracking::SubscriberState;
 use crate::tracking::order::{Order, SAME_TIME, order};
-use crate::vpns::VpnIndex;
-use server_wire::v6::RelayLayers;
 use std::sync::Arc;
 
 /// The place of a client, by the relay data of its record.
@@ -139,16 +137,6 @@ impl Concentrator6 {
         for (key, held) in others.map(|(key, held)| (key, held.clone())).collect::<Vec<_>>() {
             let wins = order(held.last_transaction, Some(record.last_transaction)) == Order::Later;
             self.note_rival(now, key, &held.duid, &record.duid, wins);
-        }
-    }
-
-    /// Returns where the client with this relay data is.
-    pub(crate) fn locate(&self, vpn: VpnIndex, layers: &RelayLayers<'_>) -> Location {
-        match self.agent.locate(layers) {
-            Location::Here(at) if self.vpns.of_interface(at.interface) != vpn => {
-                Location::Elsewhere
-            }
-            location => location,
         }
     }
 }

@@ -179,6 +179,7 @@ impl Family for V6 {
         for (interface, link) in links {
             tracker.agent.links[usize::from(interface.0)] = link;
         }
+        tracker.index_links();
     }
 
     fn merge(

@@ -33,6 +33,22 @@ pub(crate) fn written(write: impl FnOnce(&mut Writer<'_>)) -> Vec<u8> {
     octets
 }
 
+/// Returns the relay data for a host from another relay agent, at 2001:db8:`link`::2.
+#[cfg(test)]
+pub(crate) fn relay_data(host: u8, link: u16, interface_id: &str) -> Vec<u8> {
+    use server_wire::v6::{MessageType, OptionCode, RelayHeader};
+    written(|writer| {
+        writer.relay_header(&RelayHeader {
+            message_type: MessageType::RELAY_FORWARD,
+            hop_count: 0,
+            link_address: [0x2001, 0xdb8, link, 0, 0, 0, 0, 2].into(),
+            peer_address: link_local(host),
+        });
+        writer.option(OptionCode::INTERFACE_ID, interface_id.as_bytes());
+        writer.option(OptionCode::CLIENT_LINKLAYER_ADDRESS, &[&[0, 1], &mac(host)[..]].concat());
+    })
+}
+
 /// Its interfaces have 2001:db8:0::1/64 and 2001:db8:1::1/64. The second one is trusted.
 pub(crate) struct TestDevice6 {
     pub(crate) concentrator: Concentrator6,

@@ -13,6 +13,7 @@ pub(crate) mod fixture;
 pub(crate) mod found;
 mod gleaning;
 pub(crate) mod leases;
+mod location;
 #[cfg(test)]
 mod recovery_tests;
 #[cfg(test)]

@@ -1,8 +1,9 @@
 //! Tests of the leases that come from servers, from the file and from the kernel.
 
+use super::agent::Link6;
 use super::answers::{Location, ServerRecord6};
 use super::concentrator::V6;
-use super::fixture::{TestDevice6, from, link_local};
+use super::fixture::{TestDevice6, from, link_local, relay_data};
 use super::found::combine;
 use super::leases::{Attachment, KernelEntry, Lease6, VpnPrefix};
 use super::relaying_tests::{HOME, OTHER, prefix};
@@ -48,6 +49,16 @@ impl TestDevice6 {
         self.concentrator.merge(self.now, &record);
     }
 
+    fn locate(&self, relay_data: &[u8]) -> Location {
+        let (layers, _) = RelayLayers::decode(relay_data).expect("a layer");
+        self.concentrator.locate(VpnIndex(0), &layers)
+    }
+
+    fn remove_addresses(&mut self, interface: u16) {
+        let links = vec![(InterfaceIndex(interface), Link6::default())];
+        self.concentrator.handle(self.now, Event::LinksChanged(links));
+    }
+
     /// Waits, and returns the subjects of all new queries.
     fn asked_after(&mut self, seconds: u64) -> Vec<String> {
         self.wait(seconds);
@@ -80,15 +91,72 @@ fn of_overlapping_records_the_later_transaction_wins_in_any_order() {
 
 #[test]
 fn relay_data_counts_with_our_relay_id_or_on_our_link() {
-    let mut agent = TestDevice6::new().concentrator.agent;
-    let forward = agent.wrap(&from(5, &[5, 0, 0, 0])).expect("a layer");
-    let (layers, _) = RelayLayers::decode(&forward).expect("a layer");
-    agent.links.reverse();
-    assert_eq!(agent.locate(&layers), Location::Here(at(5)));
-    agent.relay_id.push(0);
-    assert_eq!(agent.locate(&layers), Location::Elsewhere, "another device has a sub0, too");
-    agent.links.reverse();
-    assert_eq!(agent.locate(&layers), Location::Here(at(5)));
+    let mut device = TestDevice6::new();
+    let ours = device.concentrator.agent.wrap(&from(5, &[5, 0, 0, 0])).expect("a layer");
+    let theirs = relay_data(5, 0, "sub0");
+    assert_eq!(device.locate(&theirs), Location::Here(at(5)));
+    device.remove_addresses(0);
+    assert_eq!(device.locate(&ours), Location::Here(at(5)));
+    assert_eq!(device.locate(&theirs), Location::Elsewhere, "another device has a sub0, too");
+}
+
+#[test]
+fn a_link_address_does_not_identify_an_unnumbered_line_or_another_vpn() {
+    let link_address = Some(prefix("2001:db8::1").address());
+    let mut device =
+        TestDevice6::start(|it| it.interfaces[1].ipv6.link_address = link_address, vec![]);
+    let theirs = relay_data(5, 0, "vlan7");
+    for interface in [1, 0] {
+        device.remove_addresses(interface);
+        assert_eq!(device.locate(&theirs), Location::Elsewhere);
+    }
+    let red = TestDevice6::start(|it| it.interfaces[0].vpn = Some("red".into()), vec![]);
+    assert_eq!(red.locate(&theirs), Location::Elsewhere);
+}
+
+// proves [Z-19]
+#[test]
+fn the_route_follows_a_prefix_to_another_link_or_duid() {
+    let on_sub1 = Attachment { interface: InterfaceIndex(1), ..at(5) };
+    for (duid, host, link, expected, conflicts) in [
+        (5, 5, 9, None, 0),
+        (5, 5, 1, Some(on_sub1), 0),
+        (6, 6, 9, None, 1),
+        (6, 6, 0, Some(at(6)), 1),
+        (6, 5, 0, Some(at(5)), 0),
+    ] {
+        for is_polled in [false, true] {
+            let mut device = TestDevice6::new();
+            device.lease(5, &[(HOME, 600)]);
+            device.wait(10);
+            let location = device.locate(&relay_data(host, link, "sub0"));
+            let record = ServerRecord6 { location, ..device.record(&[duid; 3], HOME, 0) };
+            if is_polled {
+                device.concentrator.recheck(device.now, key(HOME));
+                device.all_answer(HOME, &[record]);
+            } else {
+                device.merge(record);
+            }
+            assert_eq!(device.routes().len(), expected.iter().len());
+            let held = device.concentrator.leases.get(key(HOME)).map(|it| (it.duid[0], it.at));
+            assert_eq!(held, expected.map(|at| (duid, at)));
+            assert_eq!(device.concentrator.counters.conflicts, conflicts);
+        }
+    }
+}
+
+#[test]
+fn not_configured_revokes_a_lease_only_with_bulk_leasequery() {
+    let mut device = TestDevice6::new();
+    device.lease(5, &[(HOME, 600)]);
+    device.wait(10);
+    for (event, routes_len) in [(Event::NoBulkLeasequery, 1), (Event::AllRecordsReceived, 0)] {
+        device.concentrator.handle(device.now, event);
+        device.concentrator.recheck(device.now, key(HOME));
+        let answer = JointAnswer { is_complete: true, ..JointAnswer::default() };
+        device.concentrator.handle(device.now, Event::QueryEnded { key: key(HOME), answer });
+        assert_eq!(device.routes().len(), routes_len);
+    }
 }
 
 #[test]
@@ -227,7 +295,7 @@ fn routes_stay_after_a_restart_with_another_circuit_id() {
         },
         vec![(prefix(HOME), Lease6::at(at(5)))],
     );
-    let location = device.concentrator.agent.locate(&layers);
+    let location = device.concentrator.locate(VpnIndex(0), &layers);
     device.merge(ServerRecord6 { location, ..device.record(&[5; 3], HOME, 9) });
     assert_eq!(device.routes(), [format!("{HOME} fe80::5")]);
 }

@@ -1,0 +1,180 @@
+//! Tests of the shared policy. Each body runs for both families.
+
+use super::test_rig::{Lease, Rig, TestFamily};
+use super::{Event, Report};
+use crate::fixture::mac;
+use crate::settings::{InterfaceIndex, ServerSet};
+use crate::v4::concentrator::V4;
+use crate::v6::concentrator::V6;
+
+macro_rules! both_families {
+    ($($test:ident,)*) => {$(
+        mod $test {
+            #[test]
+            fn ipv4() {
+                super::$test(super::Rig::<super::V4>::new());
+            }
+
+            #[test]
+            fn ipv6() {
+                super::$test(super::Rig::<super::V6>::new());
+            }
+        }
+    )*};
+}
+
+both_families! {
+    bulk_leasequery_recovers_the_table,
+    guard_opens_without_table_and_server,
+    negative_answers_are_cached,
+    planned_query_ignores_a_cached_negative_answer,
+    lease_that_a_server_omits_is_queried,
+    lease_is_missing_if_named_before_or_new,
+    conflict_is_counted_and_reported_once,
+    query_decides_between_clients_with_equal_times,
+    slow_bulk_answer_does_not_restore_a_revoked_lease,
+    leases_are_polled_without_bulk_leasequery,
+    during_an_outage_only_a_server_that_knew_a_lease_revokes_it,
+    redundant_agent_may_name_the_link_differently,
+    lines_that_share_a_link_stay_distinct,
+}
+
+fn bulk_leasequery_recovers_the_table<F: TestFamily>(mut rig: Rig<F>) {
+    rig.refuse(9);
+    rig.refuse(200);
+    rig.receive(&Vec::from_iter((2..102).map(|number| rig.lease(number, 60))));
+    assert!(rig.wait(0).is_empty());
+    rig.handle(Event::AllRecordsReceived);
+    assert_eq!(rig.wait(0), [200]);
+    assert!(rig.wait(10).is_empty() && !rig.is_open);
+    assert!((2..102).all(|number| rig.holder(number) == Some(number)));
+    assert!(matches!(rig.reports[..], [Report::Recovered { leases_len: 100 }]));
+}
+
+fn guard_opens_without_table_and_server<F: TestFamily>(mut rig: Rig<F>) {
+    rig.wait(2);
+    assert!(!rig.is_open);
+    rig.wait(1);
+    assert!(rig.is_open);
+    rig.handle(Event::AllRecordsReceived);
+    assert!(!rig.is_open);
+    let closed = Rig::with(|settings| settings.guard.opens_without_server = false);
+    for mut rig in [rig, closed] {
+        rig.wait(100);
+        assert!(!rig.is_open);
+    }
+}
+
+fn negative_answers_are_cached<F: TestFamily>(mut rig: Rig<F>) {
+    let (first, none) = (ServerSet::of(0), ServerSet::default());
+    for (managed_by, is_complete, seconds) in
+        [(first, false, 10), (first, true, 60), (none, true, 300)]
+    {
+        rig.refuse(7);
+        assert_eq!(rig.wait(1), [7]);
+        rig.end_query(7, &[], managed_by, is_complete);
+        rig.wait(seconds - 1);
+        rig.refuse(7);
+        assert!(rig.wait(1).is_empty() && rig.holder(7).is_none());
+    }
+}
+
+fn planned_query_ignores_a_cached_negative_answer<F: TestFamily>(mut rig: Rig<F>) {
+    rig.refuse(7);
+    assert_eq!(rig.wait(1), [7]);
+    rig.answer(7, &[]);
+    rig.tracker.queries.plan(F::key(7), rig.now);
+    assert_eq!(rig.wait(0), [7]);
+}
+
+fn lease_that_a_server_omits_is_queried<F: TestFamily>(mut rig: Rig<F>) {
+    rig.receive(&[rig.lease(7, 600)]);
+    for (is_complete, holder) in [(false, Some(7)), (true, None)] {
+        rig.handle(Event::NamedBySome(vec![F::key(7)]));
+        assert_eq!(rig.wait(1), [7]);
+        rig.end_query(7, &[], ServerSet::of(1), is_complete);
+        assert_eq!(rig.holder(7), holder);
+    }
+}
+
+fn lease_is_missing_if_named_before_or_new<F: TestFamily>(mut rig: Rig<F>) {
+    rig.receive(&[rig.lease(2, 10), rig.lease(3, 10), rig.lease(4, 10), rig.lease(5, 0)]);
+    let [kept, ended, new] = [2, 3, 5].map(F::key);
+    assert_eq!(rig.tracker.missing(&[kept].into(), &[kept, ended].into(), rig.now), [ended, new]);
+}
+
+fn conflict_is_counted_and_reported_once<F: TestFamily>(mut rig: Rig<F>) {
+    let (older, newer) = (rig.lease(7, 600), Lease { client: 6, server: 1, ..rig.lease(7, 60) });
+    rig.receive(&[older, older, newer, older]);
+    assert_eq!((rig.holder(7), rig.tracker.counters.conflicts), (Some(6), 2));
+    let [Report::Conflict { key, passes, refused }] = &rig.reports[..] else {
+        panic!("expected one conflict")
+    };
+    assert_eq!((*key, &passes[..], &refused[..]), (F::key(7), &mac(6)[..], &mac(7)[..]));
+}
+
+fn query_decides_between_clients_with_equal_times<F: TestFamily>(mut rig: Rig<F>) {
+    let (first, second) = (rig.lease(7, 60), Lease { client: 6, ..rig.lease(7, 59) });
+    rig.receive(&[first, second]);
+    assert_eq!((rig.wait(60), rig.holder(7)), (vec![7], Some(7)));
+    rig.answer(7, &[second]);
+    assert_eq!(rig.holder(7), Some(6));
+}
+
+fn slow_bulk_answer_does_not_restore_a_revoked_lease<F: TestFamily>(mut rig: Rig<F>) {
+    for (number, is_active) in [(7, false), (8, true)] {
+        let lease = rig.lease(number, 600);
+        rig.receive(&[lease, Lease { is_active: false, ..lease }, lease]);
+        assert_eq!((rig.wait(0), rig.holder(number)), (vec![number], None));
+        rig.answer(number, &[Lease { is_active, ..lease }]);
+        assert_eq!(rig.holder(number).is_some(), is_active);
+    }
+}
+
+fn leases_are_polled_without_bulk_leasequery<F: TestFamily>(mut rig: Rig<F>) {
+    let leases = Vec::from_iter((2..200).map(|number| rig.lease(number, 10)));
+    rig.receive(&leases);
+    rig.handle(Event::NoBulkLeasequery);
+    assert!(rig.wait(44).is_empty());
+    for is_revoked in [false, false, true] {
+        assert_eq!(rig.wait(45), Vec::from_iter(2..200));
+        rig.answer(2, if is_revoked { &[] } else { &leases[..1] });
+        leases[1..].iter().for_each(|lease| rig.answer(lease.number, &[*lease]));
+        assert_eq!((rig.holder(2).is_none(), rig.holder(3)), (is_revoked, Some(3)));
+    }
+    rig.handle(Event::Followed(true));
+    assert!(rig.wait(90).is_empty());
+    rig.handle(Event::Followed(false));
+    rig.handle(Event::AllRecordsReceived);
+    assert!(rig.wait(90).is_empty());
+}
+
+fn during_an_outage_only_a_server_that_knew_a_lease_revokes_it<F: TestFamily>(mut rig: Rig<F>) {
+    let of_other_server = |number| Lease { server: 1, ..rig.lease(number, 10) };
+    let (unknown, renewed) = (of_other_server(3), of_other_server(4));
+    let expiring = rig.lease(5, 3553);
+    rig.receive(&[rig.lease(2, 10), unknown, rig.lease(4, 1800), renewed, expiring]);
+    rig.handle(Event::NoBulkLeasequery);
+    assert_eq!(rig.wait(46), [2, 3, 4, 5]);
+    (2..=5).for_each(|number| rig.end_query(number, &[], ServerSet::of(0), false));
+    assert_eq!([2, 3, 4, 5].map(|it| rig.holder(it)), [None, Some(3), Some(4), Some(5)]);
+}
+
+fn redundant_agent_may_name_the_link_differently<F: TestFamily>(mut rig: Rig<F>) {
+    // Its name for this link may even be our name for another link.
+    for (known, lost, circuit) in [(2, 3, "vlan7"), (4, 5, "sub1")] {
+        rig.receive(&[rig.lease(known, 1800)]);
+        rig.receive(&[known, lost].map(|number| Lease { circuit, ..rig.lease(number, 0) }));
+        rig.wait(3000);
+        assert_eq!([known, lost].map(|it| rig.holder(it)), [Some(known), Some(lost)]);
+    }
+}
+
+fn lines_that_share_a_link_stay_distinct<F: TestFamily>(mut rig: Rig<F>) {
+    let second = InterfaceIndex(1);
+    rig.handle(Event::LinksChanged(vec![(second, F::link(&rig.tracker))]));
+    for (number, circuit, line) in [(2, "sub1", Some(second)), (3, "vlan7", None)] {
+        rig.receive(&[Lease { circuit, ..rig.lease(number, 0) }]);
+        assert_eq!(F::permitted(&rig.tracker, number).map(|(_, line)| line), line);
+    }
+}
