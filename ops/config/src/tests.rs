@@ -264,7 +264,7 @@ fn what_does_not_fit_together_is_refused_with_both_places() {
         &[
             "n.toml:6: subnet[0].reservation[1]: 10.0.0.5 is already reserved by \
              subnet[0].reservation[0]; remove one of the reservations",
-            "n.toml:6: subnet[0].reservation[1]: mac 00:00:00:00:00:01 already has a reservation in this subnet (subnet[0].reservation[0]); remove one of the two",
+            "n.toml:6: subnet[0].reservation[1]: mac 00:00:00:00:00:01 already has a reservation in this subnet (subnet[0].reservation[0]); merge the two, or remove one",
             "n.toml:9: subnet[0].reservation[2]: the reservation has 0 client identifiers; \
              specify exactly one of mac, client-id, circuit-id, remote-id, subscriber-id, \
              relay-id or match",

@@ -5,7 +5,6 @@ use replication_ledger::{OptionValue, Prefix, Sending, Settings};
 use server_rules::routers;
 use server_wire::{ClasslessRoutes, OptionCode};
 use std::collections::BTreeMap;
-use std::net::Ipv4Addr;
 
 /// Warns about each subnet. `settings` has the global options and the classes.
 pub(super) fn warn(drafts: &[SubnetDraft<'_>], settings: &Settings) {
@@ -17,7 +16,7 @@ pub(super) fn warn(drafts: &[SubnetDraft<'_>], settings: &Settings) {
     let mut of_classes = classes.chain(settings.vendor_classes.iter().map(|class| &class.options));
     let classes_have_routers = of_classes.any(|options| names_router(options));
     for draft in drafts {
-        let alone = [draft.prefix];
+        let (alone, outline) = ([draft.prefix], draft.outline());
         let link = draft.network.as_deref().and_then(|name| links.get(name));
         let in_force = |code: OptionCode| {
             draft.options.iter().chain(&settings.options).find(|option| option.code == code.0)
@@ -37,10 +36,7 @@ pub(super) fn warn(drafts: &[SubnetDraft<'_>], settings: &Settings) {
                      reach it; correct the `routers` option"
                 ));
             }
-            warn_if_in_pool(draft, "router", router);
-        }
-        for (relay, _) in &draft.relays {
-            warn_if_in_pool(draft, "relay agent", *relay);
+            outline.warn_if_in_pool("router", router.into());
         }
         match (routers(own).next(), routes) {
             (Some(router), Some(routes)) if !has_default_route(routes) => draft.item.warn(format!(
@@ -80,21 +76,6 @@ fn has_default_route(routes: &OptionValue) -> bool {
     ClasslessRoutes::decode(&routes.data).is_ok_and(|mut routes| routes.any(|it| it.width == 0))
 }
 
-fn warn_if_in_pool(draft: &SubnetDraft<'_>, what: &str, address: Ipv4Addr) {
-    let is_excluded = draft.pools.excluded.iter().any(|(range, _)| range.contains(address));
-    let is_reserved = || draft.reservations.iter().any(|(it, _)| it.address == address);
-    if let Some((pool, item)) = draft.pools.ranges.iter().find(|(pool, _)| pool.contains(address))
-        && !is_excluded
-        && !is_reserved()
-    {
-        item.warn(format!(
-            "{pool} includes the {what} {address}; Leasehold will never assign this address to a \
-             client, but you should add exclude = [\"{address}\"] and also exclude any other \
-             statically assigned addresses from the pool"
-        ));
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use crate::network_with_warnings;
@@ -120,8 +101,6 @@ mod tests {
         check("", "not receive a default router", "options.routers = { send = \"never\" }");
         check(&router("10.3.0.1"), "10.3.0.1 is outside 10.30.0.0/24", &good);
         check(&in_pool, exclude, &format!("{in_pool}{exclude}"));
-        let relay = format!("{good}relays = [\"10.30.0.2\"]\n");
-        check(&relay, "includes the relay agent 10.30.0.2", &format!("{relay}{exclude}"));
         let routes = |more| {
             format!("{good}options.classless-static-routes = [\"172.20.0.0/16 10.30.0.1\"{more}]")
         };

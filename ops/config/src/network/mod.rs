@@ -17,7 +17,10 @@ mod mistakes;
 mod names;
 pub(crate) mod option_names;
 pub(crate) mod options;
+mod outline;
+mod placed;
 mod pools;
+mod span;
 pub(crate) mod v6;
 mod validate;
 pub(crate) mod vpns;
@@ -27,11 +30,13 @@ use super::{old_names, value};
 use boot::BootKeys;
 use layer::{Layer, NetworkKeys};
 use ops_config_file::{ConfigValue, InvalidFile, Problem, Problems, Section, parse};
+use outline::Outline;
+use placed::{listed, placed, values};
 use pools::Pools;
 use replication_ledger::{
-    Allocation, AutoPartnerDown, Boot, ClientRules, Conditional, LeaseTimes, MemberId, OptionValue,
-    Prefix, Prefix6, Reservation, ReservationKey, Settings, Subnet, SubnetDescription, Vpn,
-    VpnAddress, VpnNumber,
+    AddressRange, Allocation, AutoPartnerDown, Boot, ClientRules, Conditional, LeaseTimes,
+    MemberId, OptionValue, Prefix, Prefix6, Reservation, ReservationKey, Settings, Subnet,
+    SubnetDescription, Vpn, VpnAddress, VpnNumber,
 };
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
@@ -56,6 +61,22 @@ pub(super) struct SubnetDraft<'a> {
 }
 
 impl<'a> SubnetDraft<'a> {
+    fn outline(&self) -> Outline<'_, Prefix, AddressRange> {
+        let reservations = self.reservations.iter();
+        Outline {
+            item: &self.item,
+            vpn: &self.vpn,
+            prefix: self.prefix,
+            network: self.network.as_deref(),
+            pools: &self.pools.ranges,
+            excluded: &self.pools.excluded,
+            relays: self.relays.iter().map(|(relay, item)| ((*relay).into(), item)).collect(),
+            reservations: reservations
+                .map(|(it, item)| (&it.key, Some(it.address.into()), item))
+                .collect(),
+        }
+    }
+
     fn reservations(&self) -> impl Iterator<Item = (&Reservation, &ConfigValue<'a>, VpnNumber)> {
         let vpn = self.vpn.number();
         self.reservations.iter().map(move |(reservation, item)| (reservation, item, vpn))
@@ -263,17 +284,13 @@ fn read_subnet<'a>(
         .and_then(|item| item.parse(subnet_prefix));
     let description = description::read(&mut section);
     let network = section.take("network").and_then(|item| item.text().map(str::to_owned));
-    let listed = |item: Option<ConfigValue<'a>>| item.map(|item| item.items()).unwrap_or_default();
-    let relays = listed(section.take("relays"));
+    let relays = placed(section.take("relays"), value::address);
     let named = network.as_deref().and_then(|name| networks.get(name));
     let layer = named.map_or(cluster, |known| &known.layer).with(&mut section);
     let pools = Pools::read(&mut section, &layer);
     let reservations = listed(section.take("reservation"));
     section.finish();
-    let relays =
-        relays.into_iter().filter_map(|item| Some((item.parse(value::address)?, item))).collect();
     let names = layer.names();
-    let reservations = reservations.into_iter();
     let reservations = reservations.filter_map(|item| read_reservation(item, names)).collect();
     Some(SubnetDraft {
         item,
@@ -360,7 +377,7 @@ fn finish_subnet(draft: SubnetDraft<'_>) -> Subnet {
         pools: draft.pools.left(),
         pool_rules: draft.pools.rules,
         allocation: draft.allocation,
-        relays: draft.relays.into_iter().map(|(relay, _)| relay).collect(),
+        relays: values(&draft.relays),
         options: draft.options,
         lease: draft.lease,
         boot: draft.boot,

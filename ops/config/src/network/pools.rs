@@ -2,11 +2,11 @@
 
 use super::boot::BootKeys;
 use super::layer::Layer;
+use super::placed::placed;
 use super::{conditionals, lease, options};
 use crate::value;
 use ops_config_file::{ConfigValue, Section};
-use replication_ledger::{AddressRange, Allocation, ClassFamily, PoolRules};
-use std::net::Ipv4Addr;
+use replication_ledger::{AddressRange, Allocation, ClassFamily, PoolRules, Range6};
 
 /// The pools of one subnet, with their positions in the file.
 #[derive(Default)]
@@ -23,14 +23,16 @@ impl<'a> Pools<'a> {
     /// Reads `pools`, `exclude` and every `[[subnet.pool]]`. `layer` is the subnet's.
     pub(super) fn read(section: &mut Section<'a>, layer: &Layer<'a>) -> Pools<'a> {
         let mut pools = Pools {
-            ranges: ranges(section.take("pools")),
+            ranges: placed(section.take("pools"), value::range),
             rules: Vec::new(),
-            excluded: ranges(section.take("exclude")),
+            excluded: placed(section.take("exclude"), value::range),
         };
         for item in section.take("pool").map(|item| item.items()).unwrap_or_default() {
             let Some(table) = item.section() else { continue };
             pools.add(table, layer);
         }
+        pools.ranges.sort_by_key(|(range, _)| *range);
+        pools.excluded.sort_by_key(|(range, _)| *range);
         pools.rules.sort_by_key(|rules| rules.range);
         pools
     }
@@ -39,7 +41,7 @@ impl<'a> Pools<'a> {
         let range = table
             .need("range", "add a setting such as range = \"10.20.1.0-10.20.1.99\"")
             .and_then(|item| Some((item.parse(value::range)?, item)));
-        self.excluded.append(&mut ranges(table.take("exclude")));
+        self.excluded.append(&mut placed(table.take("exclude"), value::range));
         let classes = classes_of(&mut table, layer, ClassFamily::Ipv4);
         let own = table.section("options").map(|keys| options::read(&keys, &layer.definitions));
         let fits_default = layer.lease.fits_default();
@@ -61,39 +63,20 @@ impl<'a> Pools<'a> {
         });
     }
 
-    /// Returns the pools without the excluded ranges, ascending. Pools and exclusions must be
-    /// sorted.
+    /// Returns the pools without the excluded ranges, ascending.
     pub(super) fn left(&self) -> Vec<AddressRange> {
-        self.ranges.iter().flat_map(|(pool, _)| self.left_of(*pool)).collect()
-    }
-
-    fn left_of(&self, pool: AddressRange) -> Vec<AddressRange> {
-        let (mut next, end) = (number(pool.first), number(pool.last) + 1);
-        let mut left = Vec::new();
-        let mut keep = |first: u64, end: u64| {
-            if first < end {
-                // Both are in the pool, and the end is one after it. So 32 bits are enough.
-                let (first, last) = ((first as u32).into(), ((end - 1) as u32).into());
-                left.push(AddressRange { first, last });
-            }
+        // IPv4-mapped addresses let both families use one subtraction.
+        let mapped = |(it, _): &(AddressRange, _)| Range6 {
+            first: it.first.to_ipv6_mapped(),
+            last: it.last.to_ipv6_mapped(),
         };
-        let cuts = self.excluded.iter().filter_map(|(cut, _)| cut.intersection(&pool));
-        for cut in cuts {
-            keep(next, number(cut.first));
-            next = next.max(number(cut.last) + 1);
-        }
-        keep(next, end);
-        left
+        let pools = self.ranges.iter().map(mapped);
+        let left = pools.flat_map(|pool| pool.without(self.excluded.iter().map(mapped)));
+        left.filter_map(|it| {
+            Some(AddressRange { first: it.first.to_ipv4()?, last: it.last.to_ipv4()? })
+        })
+        .collect()
     }
-}
-
-fn number(address: Ipv4Addr) -> u64 {
-    u32::from(address).into()
-}
-
-fn ranges(list: Option<ConfigValue<'_>>) -> Vec<(AddressRange, ConfigValue<'_>)> {
-    let items = list.map(|item| item.items()).unwrap_or_default().into_iter();
-    items.filter_map(|item| Some((item.parse(value::range)?, item))).collect()
 }
 
 /// Reads the `classes` of a pool of this family.

@@ -1,59 +1,24 @@
-//! Checks that affect several parts of network.toml.
+//! Checks of IPv4 subnets. Those that IPv6 shares are in `outline.rs`.
 
-use super::SubnetDraft;
+use super::span::Span;
+use super::{SubnetDraft, outline};
 use crate::limits::EXPRESSION_RESERVATIONS_MAX;
-use ops_config_file::ConfigValue;
-use replication_ledger::{AddressRange, Prefix, ReservationKey, VpnAddress, VpnNumber};
+use replication_ledger::{Prefix, ReservationKey, VpnNumber};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
-/// Subnets with a longer prefix have no network and broadcast address (RFC 3021).
-const LEN_WITH_BROADCAST_MAX: u8 = 30;
-
-/// Sorts subnets, pools and reservations, and reports all conflicts.
+/// Sorts subnets and reservations, and reports all conflicts.
 pub(super) fn subnets(drafts: &mut [SubnetDraft<'_>]) {
     drafts.sort_by_key(|draft| (draft.vpn.number(), draft.prefix));
-    let mut widest: Option<(Prefix, &ConfigValue<'_>)> = None;
-    let mut vpn = VpnNumber::GLOBAL;
     for draft in drafts.iter() {
-        if vpn != draft.vpn.number() {
-            // The same address may be leased in several VPNs (RFC 6607 section 7).
-            (vpn, widest) = (draft.vpn.number(), None);
-        }
-        if let Some((prefix, item)) = widest
-            && prefix.contains(draft.prefix.address)
-        {
-            draft.item.fail(format!(
-                "{} overlaps {prefix} in {}; subnets must not overlap",
-                draft.prefix, item.path
-            ));
-        } else {
-            widest = Some((draft.prefix, &draft.item));
-        }
-    }
-    relays(drafts);
-    vpns(drafts);
-    pings(drafts);
-    ignored_client_ids(drafts);
-    for draft in drafts.iter_mut() {
         pools(draft);
         reservations(draft);
     }
-}
-
-/// Checks that the subnets of one link are in one VPN, because a client's message names one.
-fn vpns(drafts: &[SubnetDraft<'_>]) {
-    let mut first_of: BTreeMap<&str, &SubnetDraft<'_>> = BTreeMap::new();
+    outline::check(&Vec::from_iter(drafts.iter().map(SubnetDraft::outline)), &[]);
+    pings(drafts);
+    ignored_client_ids(drafts);
     for draft in drafts {
-        let Some(network) = draft.network.as_deref() else { continue };
-        let first = *first_of.entry(network).or_insert(draft);
-        if first.vpn != draft.vpn {
-            draft.item.fail(format!(
-                "{} in shared network {network} is in a different VPN from {}; put the subnets \
-                 in the same VPN or in separate shared networks",
-                draft.prefix, first.prefix
-            ));
-        }
+        draft.reservations.sort_by_key(|(reservation, _)| reservation.address);
     }
 }
 
@@ -89,78 +54,33 @@ fn ignored_client_ids(drafts: &[SubnetDraft<'_>]) {
     }
 }
 
-fn pools(draft: &mut SubnetDraft<'_>) {
-    draft.pools.ranges.sort_by_key(|(pool, _)| *pool);
+fn pools(draft: &SubnetDraft<'_>) {
     let prefix = draft.prefix;
-    let whole = prefix.range();
-    let mut before: Option<&(AddressRange, ConfigValue<'_>)> = None;
-    for entry in &draft.pools.ranges {
-        let (pool, item) = entry;
-        if pool.intersection(&whole) != Some(*pool) {
-            item.fail(format!("{pool} is not inside {prefix}; {}", inside(prefix)));
-        } else if prefix.len <= LEN_WITH_BROADCAST_MAX
-            && (pool.contains(whole.first) || pool.contains(whole.last))
+    for (pool, item) in &draft.pools.ranges {
+        let ends = [pool.first, pool.last];
+        if ends.iter().all(|end| prefix.contains(*end))
+            && let Some(reason) = ends.iter().find_map(|end| special_address(prefix, *end))
         {
-            let network_or_broadcast = match pool.contains(whole.first) {
-                true => format!("{} is the network address", whole.first),
-                false => format!("{} is the broadcast address", whole.last),
-            };
-            item.fail(format!("{network_or_broadcast} of {prefix}; {}", inside(prefix)));
-        }
-        if let Some((other, place)) = before
-            && other.intersection(pool).is_some()
-        {
-            item.fail(format!("{pool} overlaps {other} in {}; merge them", place.path));
-        }
-        if before.is_none_or(|(other, _)| other.last < pool.last) {
-            before = Some(entry);
-        }
-    }
-    draft.pools.excluded.sort_by_key(|(range, _)| *range);
-    for (range, item) in &draft.pools.excluded {
-        let mut pools = draft.pools.ranges.iter();
-        if !pools.any(|(pool, _)| pool.intersection(range).is_some()) {
-            item.fail(format!("{range} is not in any pool in {prefix}; remove it from `exclude`"));
+            item.fail(format!("{reason}; {}", prefix.advice()));
         }
     }
 }
 
-fn inside(prefix: Prefix) -> String {
-    let AddressRange { first, last } = prefix.range();
-    match prefix.len <= LEN_WITH_BROADCAST_MAX {
-        // The prefix has at least four addresses, so both neighbours exist.
-        true => {
-            let (first, last) = (u32::from(first) + 1, u32::from(last) - 1);
-            format!("use {}-{}", Ipv4Addr::from(first), Ipv4Addr::from(last))
-        }
-        false => format!("use {first}-{last}"),
-    }
+/// Describes an address if it is the network or broadcast address of the prefix.
+fn special_address(prefix: Prefix, address: Ipv4Addr) -> Option<String> {
+    let kind = if address == prefix.address { "network" } else { "broadcast" };
+    let is_special = prefix.contains(address) && !prefix.host_range().contains(address);
+    is_special.then(|| format!("{address} is the {kind} address of {prefix}"))
 }
 
-fn reservations(draft: &mut SubnetDraft<'_>) {
-    let prefix = draft.prefix;
-    let mut by_address: BTreeMap<Ipv4Addr, &ConfigValue<'_>> = BTreeMap::new();
-    let mut by_key: BTreeMap<&ReservationKey, &ConfigValue<'_>> = BTreeMap::new();
+fn reservations(draft: &SubnetDraft<'_>) {
+    let mut by_address = BTreeMap::new();
     for (reservation, item) in &draft.reservations {
         let address = reservation.address;
-        if !prefix.contains(address) {
-            item.fail(format!("{address} is not inside {prefix}; {}", inside(prefix)));
-        }
-        if let Some(first) = by_address.get(&address) {
+        if let Some(other) = by_address.insert(address, &item.path) {
             item.fail(format!(
-                "{address} is already reserved by {}; remove one of the reservations",
-                first.path
+                "{address} is already reserved by {other}; remove one of the reservations"
             ));
-        } else {
-            by_address.insert(address, item);
-        }
-        if let Some(first) = by_key.get(&reservation.key) {
-            item.fail(format!(
-                "{} already has a reservation in this subnet ({}); remove one of the two",
-                reservation.key, first.path
-            ));
-        } else {
-            by_key.insert(&reservation.key, item);
         }
     }
     let mut by_expression = draft.reservations.iter().filter(|(r, _)| r.condition.is_some());
@@ -169,48 +89,5 @@ fn reservations(draft: &mut SubnetDraft<'_>) {
             "too many reservations with `match`; the limit per subnet is \
              {EXPRESSION_RESERVATIONS_MAX}"
         ));
-    }
-    draft.reservations.sort_by_key(|(reservation, _)| reservation.address);
-}
-
-/// Checks that a relay agent is on one link of its VPN, whichever rule finds it.
-fn relays(drafts: &[SubnetDraft<'_>]) {
-    let same_link = |one: &SubnetDraft<'_>, other: &SubnetDraft<'_>| {
-        let (vpn, other_vpn) = (one.vpn.number(), other.vpn.number());
-        (vpn, one.prefix) == (other_vpn, other.prefix)
-            || (one.network.is_some() && one.network == other.network)
-    };
-    let mut seen: BTreeMap<VpnAddress, (&SubnetDraft<'_>, &ConfigValue<'_>)> = BTreeMap::new();
-    for draft in drafts {
-        let vpn = draft.vpn.number();
-        for (relay, item) in &draft.relays {
-            if let Some((other, place)) = seen.get(&VpnAddress { vpn, ip: *relay }) {
-                if !same_link(draft, other) {
-                    item.fail(format!(
-                        "relay agent {relay} is also listed for another link ({}); remove one of \
-                         the entries, or put both subnets in the same shared network",
-                        place.path
-                    ));
-                }
-                continue;
-            }
-            seen.insert(VpnAddress { vpn, ip: *relay }, (draft, item));
-            // They are sorted by VPN and prefix. Overlaps were reported before.
-            let before = |other: &SubnetDraft<'_>| {
-                (other.vpn.number(), other.prefix.address) <= (vpn, *relay)
-            };
-            let around = drafts.partition_point(before).checked_sub(1).map(|at| &drafts[at]);
-            let holds = |around: &&SubnetDraft<'_>| {
-                around.vpn.number() == vpn && around.prefix.contains(*relay)
-            };
-            let around = around.filter(holds);
-            if let Some(around) = around.filter(|around| !same_link(draft, around)) {
-                item.fail(format!(
-                    "{relay} is inside {} ({}), which is on another link; remove this relay \
-                     address, or put both subnets in the same shared network",
-                    around.prefix, around.item.path
-                ));
-            }
-        }
     }
 }

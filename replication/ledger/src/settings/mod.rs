@@ -94,6 +94,16 @@ impl Prefix {
         AddressRange { first: self.address, last: (first | !u32::from(self.mask())).into() }
     }
 
+    /// The addresses that a host may have: all but the network and broadcast addresses (RFC 1122
+    /// section 3.2.1.3), which a /31 (RFC 3021) and a /32 do not have.
+    pub fn host_range(&self) -> AddressRange {
+        let (AddressRange { first, last }, margin) = (self.range(), u32::from(self.len < 31));
+        AddressRange {
+            first: first.to_bits().saturating_add(margin).into(),
+            last: (last.to_bits() - margin).into(),
+        }
+    }
+
     /// True if the prefix contains the address.
     pub fn contains(&self, address: Ipv4Addr) -> bool {
         self.range().contains(address)

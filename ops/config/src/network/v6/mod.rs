@@ -15,19 +15,19 @@ mod validate;
 
 use super::description;
 use super::layer::{Layer, NetworkKeys};
+use super::placed::{Placed, listed, placed, values};
 use crate::value;
 use ops_config_file::{ConfigValue, Section};
 use prefix_pools::PrefixPools;
-use replication_ledger::{Octets, Prefix6, Reservation6, Settings, Subnet6, VpnNumber};
+use replication_ledger::{Octets, Prefix6, Range6, Reservation6, Settings, Subnet6, VpnNumber};
 use std::collections::BTreeMap;
 use std::net::Ipv6Addr;
-
-/// Values with their positions in the file.
-type Placed<'a, T> = Vec<(T, ConfigValue<'a>)>;
 
 /// The positions of those values of a subnet that may conflict with other parts of the file.
 struct Places<'a> {
     subnet: ConfigValue<'a>,
+    pools: Placed<'a, Range6>,
+    excluded: Placed<'a, Range6>,
     relays: Placed<'a, Ipv6Addr>,
     interface_ids: Placed<'a, Octets>,
     reservations: Placed<'a, Reservation6>,
@@ -75,12 +75,15 @@ fn read_subnet<'a>(
     let vpn = section.take("vpn").and_then(|item| outer.vpns.read(&item));
     let vpn = vpn.unwrap_or_else(|| outer.vpn.clone());
     let layer = outer.ipv6.of_subnet(&mut section, outer.names());
-    let pools = pools::read(&mut section, prefix, outer);
+    let (whole_pools, excluded) = pools::read(&mut section, outer);
+    let pools = pools::without(&whole_pools, values(&excluded));
     let prefix_pools = prefix_pools.positions(section.take("prefix_pools"), &vpn);
     let reservations = listed(section.take("reservation"))
         .filter_map(|item| Some((reservations::read(&item, &outer.definitions.ipv6)?, item)));
     let places = Places {
         subnet: item,
+        pools: whole_pools.into_iter().map(|(pool, item)| (pool.range, item)).collect(),
+        excluded,
         relays: placed(section.take("relays"), value::address6),
         interface_ids: placed(section.take("interface_ids"), value::identifier),
         reservations: reservations.collect(),
@@ -104,19 +107,6 @@ fn read_subnet<'a>(
         description,
     };
     Some((subnet, places))
-}
-
-fn listed(list: Option<ConfigValue<'_>>) -> std::vec::IntoIter<ConfigValue<'_>> {
-    list.map(|list| list.items()).unwrap_or_default().into_iter()
-}
-
-/// Parses every string of a list. Strings with an error are reported and left out.
-fn placed<T>(list: Option<ConfigValue<'_>>, parse: fn(&str) -> Result<T, String>) -> Placed<'_, T> {
-    listed(list).filter_map(|item| Some((item.parse(parse)?, item))).collect()
-}
-
-fn values<T: Clone>(placed: &Placed<'_, T>) -> Vec<T> {
-    placed.iter().map(|(value, _)| value.clone()).collect()
 }
 
 #[cfg(test)]

@@ -1,20 +1,18 @@
 //! The address pools of a `[[subnet6]]`, and what prefix pools have in common with them.
 
-use super::validate::overlaps;
-use super::{Placed, conditionals, lifetimes, listed, options, placed, values};
+use super::{Placed, conditionals, lifetimes, listed, options, placed};
 use crate::network::layer::Layer;
 use crate::network::pools::classes_of;
 use crate::value;
 use ops_config_file::Section;
-use replication_ledger::{AddressPool6, ClassFamily, PoolRules6, Prefix6, Range6, VpnNumber};
+use replication_ledger::{AddressPool6, ClassFamily, PoolRules6, Prefix6, Range6};
 
-/// Reads `pools`, `exclude` and every `[[subnet6.pool]]`. Returns the pools without the excluded
-/// ranges, ascending.
+/// Reads `pools`, `exclude` and every `[[subnet6.pool]]`. Returns the pools, ascending, and the
+/// excluded ranges.
 pub(super) fn read<'a>(
     section: &mut Section<'a>,
-    prefix: Option<Prefix6>,
     layer: &Layer<'a>,
-) -> Vec<AddressPool6> {
+) -> (Placed<'a, AddressPool6>, Placed<'a, Range6>) {
     let mut pools = placed(section.take("pools"), |text| range(text).map(AddressPool6::new));
     let mut excluded = placed(section.take("exclude"), value::range6);
     for mut table in listed(section.take("pool")).filter_map(|item| item.section()) {
@@ -27,10 +25,14 @@ pub(super) fn read<'a>(
         );
     }
     pools.sort_by_key(|(pool, _)| pool.range);
-    if let Some(prefix) = prefix {
-        check(prefix, &pools, &excluded);
-    }
-    let mut cuts = values(&excluded);
+    (pools, excluded)
+}
+
+/// Returns the parts of the pools that lie in none of the `cuts`.
+pub(super) fn without(
+    pools: &Placed<'_, AddressPool6>,
+    mut cuts: Vec<Range6>,
+) -> Vec<AddressPool6> {
     cuts.sort_unstable();
     let parts = pools.iter().flat_map(|(pool, _)| {
         let left = pool.range.without(cuts.iter().copied()).into_iter();
@@ -48,22 +50,6 @@ fn range(text: &str) -> Result<Range6, String> {
             "{range} is not inside one /64; use a range such as \"{link}\" (to delegate \
              prefixes, add a [[prefix_pool]] instead)"
         )),
-    }
-}
-
-fn check(prefix: Prefix6, pools: &Placed<'_, AddressPool6>, excluded: &Placed<'_, Range6>) {
-    for (pool, item) in pools.iter().filter(|(pool, _)| !prefix.range().covers(&pool.range)) {
-        item.fail(format!(
-            "{} is not inside {prefix}; correct the pool range or the subnet prefix",
-            pool.range
-        ));
-    }
-    overlaps(pools.iter().map(|(pool, item)| (VpnNumber::GLOBAL, pool.range, item)), "merge them");
-    for (range, item) in excluded {
-        let next = pools.get(pools.partition_point(|(pool, _)| pool.range.last < range.first));
-        if next.is_none_or(|(pool, _)| range.last < pool.range.first) {
-            item.fail(format!("{range} is not in any pool in {prefix}; remove it from `exclude`"));
-        }
     }
 }
 

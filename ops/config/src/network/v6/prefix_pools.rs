@@ -1,9 +1,10 @@
 //! `[[prefix_pool]]`: the prefixes that are delegated to routers.
 
-use super::validate::{on_link, overlaps};
+use super::validate::on_link;
 use super::{Placed, listed, placed, pools};
 use crate::network::description;
 use crate::network::layer::Layer;
+use crate::network::span::overlaps;
 use crate::value;
 use ops_config_file::ConfigValue;
 use replication_ledger::{Prefix6, PrefixPool, Range6, Settings6, Vpn};

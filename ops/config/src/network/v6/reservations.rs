@@ -1,8 +1,9 @@
 //! `[[subnet6.reservation]]`, and the checks that the reservations of hosts share with it.
 
 use super::definitions::Definitions6;
-use super::validate::{on_link, overlaps};
+use super::validate::on_link;
 use super::{Places, options};
+use crate::network::span::overlaps;
 use crate::network::{ReadKey, take_keys};
 use crate::value;
 use ops_config_file::ConfigValue;
@@ -92,21 +93,8 @@ pub(super) fn check(
 ) {
     let mut all = Vec::new();
     for (subnet, places) in settings.subnets.iter().zip(places) {
-        let (vpn, mut by_key) = (subnet.vpn.number(), BTreeMap::new());
+        let vpn = subnet.vpn.number();
         for (reservation, item) in &places.reservations {
-            if let Some(address) = reservation.address.filter(|it| !subnet.prefix.contains(*it)) {
-                item.fail(format!(
-                    "{address} is not inside {}; choose an address in that subnet",
-                    subnet.prefix
-                ));
-            }
-            if let Some(first) = by_key.insert(&reservation.key, &item.path) {
-                item.fail(format!(
-                    "{} already has a reservation in this subnet ({first}); merge the two \
-                     reservations",
-                    reservation.key
-                ));
-            }
             for lease in reservation.leases() {
                 let given = refused.get(&(vpn, lease)).cloned();
                 if let Some(reason) = given.or_else(|| obstacle(settings, vpn, lease)) {

@@ -182,21 +182,14 @@ fn mistakes_of_subnets_are_named() {
         "pools = ['2001:db8:1::/48']",
         "n.toml:3: subnet6[0].pools[0]: 2001:db8:1::/48 is not inside one /64",
     );
-    check("pools = ['2001:db8:2::/80']", "is not inside 2001:db8:1::/64");
-    check("pools = ['2001:db8:1::/80', '2001:db8:1::5-2001:db8:1::9']", "merge them");
-    check("exclude = ['2001:db8:1::5']", "is not in any pool");
     check("lease = { preferred = '2h', valid = '1h' }", "exceeds the valid lifetime");
     check("lease.valid = 'infinite'", "is too long");
     check("lease.renew = 0.9", "renew must be less than rebind");
     check("clients.hold = '1d'", "set `identify_by`");
     check("clients.identify_by = 'line'", "\"subscriber-id\" or \"interface-id\"");
     check(
-        &format!("relays = ['2001:db8:2::1']\n{OTHER}"),
-        "is also mapped to subnet 2001:db8:2::/64",
-    );
-    check(
         &format!("interface_ids = ['a']\n{OTHER}interface_ids = ['a']"),
-        "a is also mapped to subnet",
+        "interface ID a is also listed for another link",
     );
     check(
         &format!("network = 'n'\n{OTHER}network = 'n'\nclients.mac_from = []"),
