@@ -56,8 +56,8 @@ pub struct HostOutcome {
     /// existing leases.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub occupied6: Vec<OccupiedLease6>,
-    /// Warnings about ambiguous values in the imported file, with line numbers; omitted if there
-    /// are no warnings.
+    /// Warnings about ambiguous values in the imported file, with line numbers, and about reserved
+    /// addresses that can never be assigned; omitted if there are no warnings.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
 }

@@ -62,7 +62,7 @@ pub struct HostSyncOutcome {
     /// The names of the host reservations that were removed.
     pub removed: Vec<String>,
     /// The problems found during a dry run that would cause the actual synchronization to be
-    /// rejected.
+    /// rejected, and warnings about reserved addresses that can never be assigned.
     pub warnings: Vec<String>,
 }
 

@@ -41,6 +41,7 @@ pub use network::hooks::event_kind;
 pub use network::option_names::{OptionName, option_names};
 pub use network::v6::option_names::option_names6;
 pub use network::v6::reservations::obstacle as reservation_obstacle6;
+pub use network::validate::unassignable_reservation;
 pub use network::vpns::{UnknownVpn, number_of_vpn, vpn_address, vpn_of_number, vpn_text};
 pub use network::{RefusedReservations, network, network_with_warnings, reservation_problems};
 pub use oidc::{OidcConfig, OidcGroup, is_protected_url};

@@ -108,6 +108,21 @@ mod tests {
     }
 
     #[test]
+    fn a_reserved_network_or_broadcast_address_gets_a_warning() {
+        let reserve = |len: u8, host: u8| {
+            warnings(&format!(
+                "options.routers = ['10.30.0.1']\n[[subnet]]\nprefix = '10.1.0.0/{len}'\n\
+                 reservation = [{{ remote-id = 'a', address = '10.1.0.{host}' }}]"
+            ))
+        };
+        assert!(reserve(24, 255)[0].contains("broadcast address of 10.1.0.0/24, so it will never"));
+        assert!(reserve(30, 0)[0].contains("network address"));
+        for (len, host) in [(23, 255), (30, 2), (31, 0), (31, 1), (32, 0)] {
+            assert_eq!(reserve(len, host), [""; 0], "/{len}");
+        }
+    }
+
+    #[test]
     fn a_router_may_be_in_another_subnet_of_the_link_or_come_from_another_level() {
         let other = "[[subnet]]\nprefix = \"10.31.0.0/24\"\nnetwork = \"a\"";
         let quiet = [

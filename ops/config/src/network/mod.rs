@@ -22,7 +22,7 @@ mod placed;
 mod pools;
 mod span;
 pub(crate) mod v6;
-mod validate;
+pub(crate) mod validate;
 pub(crate) mod vpns;
 
 use super::expression::Names;

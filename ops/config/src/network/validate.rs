@@ -73,10 +73,19 @@ fn special_address(prefix: Prefix, address: Ipv4Addr) -> Option<String> {
     is_special.then(|| format!("{address} is the {kind} address of {prefix}"))
 }
 
+/// Returns the warning for a reserved address of this subnet that no client may have.
+pub fn unassignable_reservation(prefix: Prefix, address: Ipv4Addr) -> Option<String> {
+    let reason = special_address(prefix, address)?;
+    Some(format!("{reason}, so it will never be assigned; {}", prefix.advice()))
+}
+
 fn reservations(draft: &SubnetDraft<'_>) {
     let mut by_address = BTreeMap::new();
     for (reservation, item) in &draft.reservations {
         let address = reservation.address;
+        if let Some(warning) = unassignable_reservation(draft.prefix, address) {
+            item.warn(warning);
+        }
         if let Some(other) = by_address.insert(address, &item.path) {
             item.fail(format!(
                 "{address} is already reserved by {other}; remove one of the reservations"

@@ -253,9 +253,11 @@ pub(crate) fn run(command: Command) -> Result<()> {
 
 fn warn_of(outcome: &HostOutcome) {
     let ipv4 = outcome.occupied.iter().map(|it| (&it.host, &it.detail));
-    for (host, detail) in ipv4.chain(outcome.occupied6.iter().map(|it| (&it.host, &it.detail))) {
+    let occupied = ipv4.chain(outcome.occupied6.iter().map(|it| (&it.host, &it.detail)));
+    let occupied = occupied.map(|(host, detail)| format!("{host}: {detail}"));
+    for warning in occupied.chain(outcome.warnings.iter().cloned()) {
         // The name of a host is the text of users.
-        eprintln!("{}", format!("warning: {host}: {detail}").replace(char::is_control, "\u{fffd}"));
+        eprintln!("warning: {}", warning.replace(char::is_control, "\u{fffd}"));
     }
 }
 

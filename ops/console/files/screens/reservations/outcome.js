@@ -42,5 +42,6 @@ export function reportChange(message, hosts, outcome, freed = []) {
   const advice = "If a device is disconnected, open its address and free it.";
   if (occupied.length === 0) toast(message);
   else toast(lines([message, ...warnings, more, advice]), "warning");
+  if (outcome.warnings) toast(lines(outcome.warnings.slice(0, ADDRESSES_SHOWN)), "warning");
   dataChanged();
 }

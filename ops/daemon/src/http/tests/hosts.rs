@@ -288,3 +288,16 @@ fn a_reservation_of_an_address_that_another_client_has_says_so() {
     assert_eq!((&occupied.host[..], &occupied.mac[..]), ("printer", "02:00:00:00:00:02"));
     assert!(occupied.detail.ends_with("`leasehold lease release 10.0.0.11 --now`"), "{answer}");
 }
+
+#[test]
+fn a_host_with_the_broadcast_address_is_accepted_with_a_warning() {
+    let host = r#"{"name":"a","mac":["00:16:3e:00:00:07"],"address":["10.0.0.255"]}"#;
+    let list = format!("[{host}]");
+    let labelled = ops_api::network::LABELLED_HOSTS_PATH.replace("{label}", "lab");
+    for (method, path, body) in
+        [("PUT", "/v1/hosts/a", host), ("POST", "/v1/hosts", &list), ("PUT", &labelled, &list)]
+    {
+        let (status, answer) = called().call(method, path, JSON, body);
+        assert!(status == 200 && answer.contains("a: 10.0.0.255 is the broadcast"), "{answer}");
+    }
+}

@@ -72,20 +72,22 @@ pub(crate) fn reserved<'a, V: LedgerView>(
     Search { request, link, relay, context }.reserved(offers)
 }
 
-/// Returns the reservation of this address if it is for this client.
+/// Returns the reservation of this address if it is for this client. A reservation of the network
+/// or broadcast address is for no client.
 pub(crate) fn reservation_at<'a>(
     request: &Request<'a>,
     subnet: &'a Subnet,
     address: Ipv4Addr,
     relay: &RelayOptions<'_>,
 ) -> Option<Reserved<'a>> {
+    let is_assignable = || subnet.prefix.host_range().contains(address);
     let reservation = subnet.reservation_of(address);
     if let Some(reservation) = reservation {
         let is_meant = identity::is_meant(reservation, request, relay);
-        return is_meant.then_some(Reserved::Reservation(reservation));
+        return (is_meant && is_assignable()).then_some(Reserved::Reservation(reservation));
     }
     let host = request.host.filter(|host| host.addresses.contains(&address))?;
-    host.counts_in(subnet).then_some(Reserved::Host(host))
+    (host.counts_in(subnet) && is_assignable()).then_some(Reserved::Host(host))
 }
 
 struct Search<'s, 'a, V> {

@@ -225,3 +225,23 @@ fn a_host_has_its_own_lease_time_and_a_script_that_only_ipxe_gets() {
     put(&mut fixture, Host { lease_seconds: Some(9_000_000), ..host(5) });
     assert_eq!(lease_seconds_max(fixture.table.globals()), 9_000_000, "a recovery waits for it");
 }
+
+#[test]
+fn a_reserved_network_or_broadcast_address_is_never_leased() {
+    for address in ["10.0.0.0", "10.0.0.255"].map(ip) {
+        let mut in_file = settings();
+        let reservation = replication_ledger::Reservation::new(host(3).keys[0].clone(), address);
+        in_file.subnets[0].reservations = vec![reservation];
+        let as_host = with_host(settings(), Host { addresses: Box::new([address]), ..host(3) });
+        for mut fixture in [Fixture::with_settings(in_file), as_host] {
+            for ask in [
+                Ask::selecting(3, OUR_ID, address),
+                Ask::init_reboot(3, address),
+                Ask::rebinding(3, address),
+            ] {
+                assert_ne!(fixture.serve(&ask).map(|reply| reply.message_type), Ok(Ack));
+            }
+            assert_ne!(fixture.obtain(3), address);
+        }
+    }
+}

@@ -155,13 +155,13 @@ async fn post(
     Extension(caller): Extension<CallerName>,
     Extension(Caller { label, .. }): Extension<Caller>,
     query: Result<Query<PostQuery>, QueryRejection>,
-    Records { records: entries, warnings }: Records<HostEntry>,
+    Records { records: entries, mut warnings }: Records<HostEntry>,
 ) -> Result<Json<HostOutcome>, ApiError> {
     let Query(query) = query.map_err(|error| bad_request(error.body_text()))?;
     let count = entries.len();
     let name = entries.first().filter(|_| count == 1).map(|entry| entry.name.clone());
     let origin = origin(&api, &caller, label, "");
-    let (outcome, what) = match query.remove {
+    let (Json(mut outcome), what) = match query.remove {
         true => (remove_all(&api, origin, &entries).await?, "hosts remove"),
         false => (change(&api, origin, entries, query.replace).await?, "host import"),
     };
@@ -169,7 +169,8 @@ async fn post(
         target: targets::API_HOSTS, event = events::ADMIN_CHANGE, caller = caller.0, what, count,
         name
     );
-    Ok(Json(HostOutcome { warnings, ..outcome.0 }))
+    warnings.append(&mut outcome.warnings);
+    Ok(Json(HostOutcome { warnings, ..outcome }))
 }
 
 async fn remove(
@@ -318,9 +319,10 @@ async fn commit_changes(
         Outcome::Done { count } => {
             let occupied = occupied::addresses(api, &asked);
             let occupied6 = occupied::leases6(api, &asked);
+            let warnings = occupied::unassignable(api, &asked);
             let hosts = asked.into_iter().filter_map(|change| Some(*change.host?));
             blocked::end_leases(api, hosts.filter(|host| host.is_blocked).collect()).await?;
-            Ok(Json(HostOutcome { changed: count, occupied, occupied6, warnings: Vec::new() }))
+            Ok(Json(HostOutcome { changed: count, occupied, occupied6, warnings }))
         }
         // Changes of hosts have no other outcome.
         Outcome::Bound { .. } | Outcome::Merged(_) => Ok(Json(HostOutcome::default())),

@@ -1,4 +1,4 @@
-//! Finds the reserved addresses that other clients still have.
+//! Finds the reserved addresses that other clients still have, or that no client may have.
 
 use crate::http::state::Api;
 use crate::usage::SCAN_LEN;
@@ -43,6 +43,20 @@ pub(super) fn addresses(api: &Api, changes: &[HostChange]) -> Vec<OccupiedAddres
         }
         occupied
     })
+}
+
+/// Returns a warning for each reserved network or broadcast address.
+pub(super) fn unassignable(api: &Api, changes: &[HostChange]) -> Vec<String> {
+    let hosts = changes.iter().filter_map(|change| change.host.as_deref());
+    let reserved = hosts.flat_map(|host| host.vpn_addresses().map(move |address| (host, address)));
+    let warnings = reserved.filter_map(|(host, address)| {
+        let prefix = api
+            .backend
+            .read(|view| view.globals().settings.subnet_of(address).map(|it| it.prefix))?;
+        let warning = ops_config::unassignable_reservation(prefix, address.ip)?;
+        Some(format!("{}: {warning}", host.name))
+    });
+    warnings.collect()
 }
 
 /// Does the same as [`addresses`] for IPv6.

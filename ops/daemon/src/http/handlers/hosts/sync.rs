@@ -4,7 +4,8 @@
 //! interrupted call may have made some of them. Repeating it makes the others.
 
 use super::{
-    bad_request, blocked, commit_changes, label_limit, obstacle, origin, replaced, sync_order,
+    bad_request, blocked, commit_changes, label_limit, obstacle, occupied, origin, replaced,
+    sync_order,
 };
 use crate::http::error::ApiError;
 use crate::http::handlers::config::CONFIG_LEN_MAX;
@@ -125,6 +126,7 @@ fn plan(
         differing.push(HostChange { replaces: seen, ..change });
     }
     obstacle::foresee(api, &differing)?;
+    outcome.warnings = occupied::unassignable(api, &differing);
     outcome.leases_ended = leases_ended(api, &differing, &old);
     let parts = sync_order::parts(&differing, &old, CHANGES_LEN_MAX).ok_or_else(|| {
         let reason = format!(
