@@ -16,6 +16,12 @@ pub(super) fn warn(drafts: &[SubnetDraft<'_>], settings: &Settings) {
     let mut of_classes = classes.chain(settings.vendor_classes.iter().map(|class| &class.options));
     let classes_have_routers = of_classes.any(|options| names_router(options));
     for draft in drafts {
+        if draft.prefix.address.is_multicast() {
+            draft.item.warn(format!(
+                "{} includes multicast addresses; use a unicast prefix",
+                draft.prefix
+            ));
+        }
         let (alone, outline) = ([draft.prefix], draft.outline());
         let link = draft.network.as_deref().and_then(|name| links.get(name));
         let in_force = |code: OptionCode| {
@@ -101,6 +107,13 @@ mod tests {
         check("", "not receive a default router", "options.routers = { send = \"never\" }");
         check(&router("10.3.0.1"), "10.3.0.1 is outside 10.30.0.0/24", &good);
         check(&in_pool, exclude, &format!("{in_pool}{exclude}"));
+        let subnet = |first| format!("{good}[[subnet]]\nprefix = '{first}.0.0.0/8'");
+        check(&subnet(224), "includes multicast", &subnet(223));
+        let by_mac = format!(
+            "{good}[[subnet6]]\nprefix = 'fd00::/64'\n\
+             reservation = [{{ mac = '02:00:00:00:00:01', address = 'fd00::5' }}]\n"
+        );
+        check(&format!("{by_mac}clients.mac_from = []"), "matches no client", &by_mac);
         let routes = |more| {
             format!("{good}options.classless-static-routes = [\"172.20.0.0/16 10.30.0.1\"{more}]")
         };

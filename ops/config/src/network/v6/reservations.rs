@@ -95,6 +95,13 @@ pub(super) fn check(
     for (subnet, places) in settings.subnets.iter().zip(places) {
         let vpn = subnet.vpn.number();
         for (reservation, item) in &places.reservations {
+            if matches!(reservation.key, ReservationKey::Hardware(_))
+                && subnet.clients.mac_from.is_empty()
+            {
+                item.warn(
+                    "this reservation matches no client, because `mac_from` is empty; use `duid`",
+                );
+            }
             for lease in reservation.leases() {
                 let given = refused.get(&(vpn, lease)).cloned();
                 if let Some(reason) = given.or_else(|| obstacle(settings, vpn, lease)) {
