@@ -59,6 +59,7 @@ fn a_listing_that_omits_ipv6_says_so_and_why_shows_both_families() -> Result<()>
         (format!("lease history --mac {mac}"), "2 IPv6 leases are not shown"),
         (format!("why --mac {mac} --output json"), "IPv6 exchanges are not shown"),
         ("lease list --subnet office".to_owned(), "2 IPv6 leases are not shown"),
+        ("lease export".to_owned(), "2 IPv6 leases (active) were not exported"),
         ("subnet list".to_owned(), "1 IPv6 subnets are not shown"),
     ] {
         wait::success(|| {

@@ -1,6 +1,6 @@
 //! `leasehold dns`: the names of clients in DNS, and pending updates.
 
-use super::family::{Family, FamilyArgument};
+use super::family::{Family, FamilyArgument, note_ipv6};
 use super::pages;
 use crate::client::{AdminClient, AdminTarget, escape};
 use crate::terminal::output::{Output, Row};
@@ -38,7 +38,12 @@ pub(crate) fn run(command: Command) -> Result<()> {
     match command {
         Command::List(arguments) => list(&arguments),
         Command::Sync { family, target } => {
-            sync(&AdminClient::new(&target)?, family.choose(false, false)?)
+            let api = AdminClient::new(&target)?;
+            sync(&api, family.choose(false, false)?)?;
+            if family.is_default() {
+                note_ipv6(&api, DNS6_PATH, "names were skipped; to update them, add --family all");
+            }
+            Ok(())
         }
     }
 }

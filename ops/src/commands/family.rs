@@ -55,17 +55,10 @@ impl FamilyArgument {
     /// Says on standard error that the default family has hidden IPv6 items. `path` lists them, and
     /// `query` selects them. The caller must not have arguments that exist only in IPv4.
     pub(crate) fn note_omitted(self, api: &AdminClient, what: &str, path: &str, query: &str) {
-        if self.family.is_some() {
-            return;
-        }
-        // The note is optional, and release 0.1.0 has no IPv6.
-        let Ok(page) = api.get::<Page<IgnoredAny>>(&format!("{path}?{query}")) else { return };
-        let more = if page.next.is_some() { " or more" } else { "" };
-        if let count @ 1.. = page.items.len() {
-            eprintln!(
-                "{count}{more} IPv6 {what} are not shown; to see them, add --family ipv6 or \
-                 --family all"
-            );
+        if self.is_default() {
+            let rest =
+                format!("{what} are not shown; to see them, add --family ipv6 or --family all");
+            note_ipv6(api, &format!("{path}?{query}"), &rest);
         }
     }
 
@@ -91,6 +84,16 @@ impl FamilyArgument {
             (Some(family), false, _) => Ok(family),
             _ => Ok(Family::Ipv4),
         }
+    }
+}
+
+/// Prints "N IPv6 `rest`" on standard error if `path` lists any items.
+pub(crate) fn note_ipv6(api: &AdminClient, path: &str, rest: &str) {
+    // The note is optional, and release 0.1.0 has no IPv6.
+    let Ok(page) = api.get::<Page<IgnoredAny>>(path) else { return };
+    let more = if page.next.is_some() { " or more" } else { "" };
+    if let count @ 1.. = page.items.len() {
+        eprintln!("{count}{more} IPv6 {rest}");
     }
 }
 

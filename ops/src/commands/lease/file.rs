@@ -1,6 +1,7 @@
 //! `leasehold lease import` and `export`: leases as a file.
 
 use crate::client::{AdminClient, AdminTarget};
+use crate::commands::family::note_ipv6;
 use crate::commands::pages;
 use crate::commands::record_file::{FileFormat, InputFile, OutputFile, Rereadable};
 use crate::terminal::progress::CommandProgress;
@@ -38,9 +39,10 @@ pub(crate) struct ExportArguments {
     /// The file format
     #[arg(long, value_enum, default_value_t)]
     format: FileFormat,
-    /// The address family to export. IPv4 and IPv6 leases must be exported to separate files
-    #[arg(long, value_enum, default_value_t)]
-    family: FileFamily,
+    /// The address family to export. IPv4 and IPv6 leases must be exported to separate files.
+    /// Default: ipv4
+    #[arg(long, value_enum)]
+    family: Option<FileFamily>,
     #[command(flatten)]
     target: AdminTarget,
 }
@@ -132,7 +134,7 @@ fn next_part_len(len: usize, took: Duration) -> usize {
 pub(crate) fn export(arguments: &ExportArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
     let (what, format) = ("exporting leases", arguments.format);
-    match arguments.family {
+    match arguments.family.unwrap_or_default() {
         FileFamily::Ipv4 => write_all(
             &api,
             LEASES_PATH,
@@ -143,7 +145,15 @@ pub(crate) fn export(arguments: &ExportArguments) -> Result<()> {
         FileFamily::Ipv6 => {
             write_all(&api, LEASES6_PATH, record6, format, CommandProgress::unknown_count(what))
         }
+    }?;
+    if arguments.family.is_none() {
+        for state in STATES {
+            let rest =
+                format!("leases ({state}) were not exported; export them with --family ipv6");
+            note_ipv6(&api, &format!("{LEASES6_PATH}?state={state}"), &rest);
+        }
     }
+    Ok(())
 }
 
 fn write_all<L: DeserializeOwned, R: Record + serde::Serialize>(

@@ -1,12 +1,13 @@
 //! `leasehold lease watch`: prints events of leases, hosts and members immediately.
 
 use crate::client::{AdminClient, AdminTarget, escape};
-use crate::commands::family::{Family, FamilyArgument};
+use crate::commands::family::{Family, FamilyArgument, note_ipv6};
 use crate::terminal::output::{Listing, Output, OutputFormat, Row};
 use anyhow::Result;
 use clap::Args;
 use jiff::Timestamp;
 use ops_api::events::{EVENTS_PATH, EventEntry};
+use ops_api::subnets6::SUBNETS6_PATH;
 use replication_ledger::EventKind;
 use std::io::{self, BufRead, BufReader, Write};
 use std::time::Duration;
@@ -39,6 +40,13 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     let mut listing = Listing::new(io::stdout(), arguments.output.output);
     let mut has_answered = false;
     let kinds = arguments.kind.clone().or(kinds_of(arguments.family.choose(false, false)?));
+    if arguments.kind.is_none() && arguments.family.is_default() {
+        note_ipv6(
+            &api,
+            SUBNETS6_PATH,
+            "subnets are not watched; to include them, add --family all",
+        );
+    }
     loop {
         match api.stream(&path(after.as_deref(), kinds.as_deref())) {
             Ok(answer) => {
