@@ -7,6 +7,8 @@ use std::iter::once;
 
 /// The first bytes of every version of the format.
 const MAGIC: &[u8] = b"age-encryption.org/";
+/// The first line of a file that `age --armor` has written.
+const ARMOR: &[u8] = b"-----BEGIN AGE ENCRYPTED FILE-----";
 /// The cost of one guess of a password: 2^18 rounds and 256 MiB of memory, as with the program
 /// `age`. The crate would measure this machine, and a smaller one might not restore the backup.
 const WORK_FACTOR: u8 = 18;
@@ -33,6 +35,8 @@ pub(crate) enum AgeError {
          if you trust the file, decrypt it with `age --decrypt` first"
     )]
     TooExpensive(u8),
+    #[error("ASCII armor is not supported; decrypt the file with `age --decrypt` first")]
+    Armored,
     #[error(transparent)]
     Unreadable(io::Error),
 }
@@ -58,11 +62,11 @@ impl From<DecryptError> for AgeError {
     }
 }
 
-/// True if a stream is in the format of age.
-pub(crate) fn is_encrypted(stream: impl Read) -> io::Result<bool> {
+/// True if a stream is in the binary format of age. Its ASCII armor is an error.
+pub(crate) fn is_encrypted(stream: impl Read) -> Result<bool, AgeError> {
     let mut magic = Vec::new();
-    stream.take(MAGIC.len() as u64).read_to_end(&mut magic)?;
-    Ok(magic == MAGIC)
+    stream.take(ARMOR.len() as u64).read_to_end(&mut magic)?;
+    if magic == ARMOR { Err(AgeError::Armored) } else { Ok(magic.starts_with(MAGIC)) }
 }
 
 /// Writes the header, which takes about a second. [`StreamWriter::finish`] must end the stream.
@@ -129,6 +133,12 @@ mod tests {
         assert!(is_encrypted(&stream[..]).expect("memory is readable"));
         assert!(!is_encrypted(&b"leasehold backup 1\n"[..]).expect("memory is readable"));
         assert!(matches!(decrypted(&stream, "wrong"), Err(AgeError::WrongPassword)));
+    }
+
+    #[test]
+    fn ascii_armor_is_refused_with_advice() {
+        let file = b"-----BEGIN AGE ENCRYPTED FILE-----\nYWdlLWVuY3J5cHRpb24ub3JnL3Yx\n";
+        assert!(matches!(is_encrypted(&file[..]), Err(AgeError::Armored)));
     }
 
     #[test]

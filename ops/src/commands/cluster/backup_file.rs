@@ -95,8 +95,8 @@ impl BackupFile {
         password: impl FnOnce() -> Result<String>,
     ) -> Result<BackupFile> {
         let failed = || unreadable(path);
-        let is_age =
-            File::open(path).and_then(age_encryption::is_encrypted).with_context(failed)?;
+        let file = File::open(path).with_context(failed)?;
+        let is_age = age_encryption::is_encrypted(file).with_context(failed)?;
         let salt = File::open(path).and_then(password_encryption::salt_of).with_context(failed)?;
         let encryption = match salt {
             Some(salt) => Encryption::Format6(PasswordKey::new(&password()?, salt)),
