@@ -1,5 +1,6 @@
 //! The JSON shapes of IPv6 leases in files, and of their import.
 
+use crate::lease_columns::{Columns, given, needs_client};
 use ops_config::value;
 use replication_ledger::{Details6, Device6, HardwareAddress, Prefix6, RelayPath, VpnNumber};
 use serde::{Deserialize, Serialize};
@@ -69,49 +70,29 @@ impl LeaseRecord6 {
     /// # Errors
     /// All mistakes, each after the name of its column.
     pub fn values(&self) -> Result<LeaseValues6, Vec<String>> {
-        fn given(text: &Option<String>) -> Option<&str> {
-            text.as_deref().filter(|text| !text.is_empty())
-        }
-        let prefix = leased(&self.prefix);
-        let is_declined = match given(&self.state) {
-            None | Some("active") => Ok(false),
-            Some("declined") if prefix.as_ref().is_ok_and(|prefix| !prefix.is_address()) => {
-                Err("only addresses can be declined; to keep a prefix from being delegated, add \
-                    it to the pool's `exclude` setting"
-                    .to_owned())
-            }
-            Some("declined") => Ok(true),
-            Some(other) => {
-                Err(format!("`{other}` is not a valid state; use `active` or `declined`"))
-            }
-        };
-        // Kea forgets the client that declined an address.
-        let absent = || match is_declined {
-            Ok(false) => Err("a value is required for an active lease".to_owned()),
-            _ => Ok(()),
-        };
-        let duid = given(&self.duid).map_or_else(|| absent().map(|()| Vec::new()), duid);
-        let iaid = self.iaid.map_or_else(|| absent().map(|()| 0), Ok);
-        let hardware = given(&self.mac).map_or(Ok(HardwareAddress::default()), value::mac);
-        let path = given(&self.relay_path).map_or(Ok(RelayPath::default()), relay_path);
-        match (prefix, duid, iaid, hardware, path, is_declined) {
-            (Ok(prefix), Ok(duid), Ok(iaid), Ok(hardware), Ok(path), Ok(is_declined)) => {
-                let host_name = value::client_octets(given(&self.hostname).unwrap_or_default());
-                let device = Device6::new(VpnNumber::GLOBAL, &duid, &host_name, path);
-                Ok(LeaseValues6 {
-                    details: Details6::of(device, prefix, iaid),
-                    hardware,
-                    is_declined,
-                })
-            }
-            (prefix, duid, iaid, mac, path, state) => {
-                let causes =
-                    [prefix.err(), duid.err(), iaid.err(), mac.err(), path.err(), state.err()];
-                let columns = ["prefix", "duid", "iaid", "mac", "relay_path", "state"];
-                let named = columns.into_iter().zip(causes);
-                Err(named.filter_map(|(name, cause)| Some(format!("{name}: {}", cause?))).collect())
+        let mut columns = Columns::default();
+        let prefix = leased(&self.prefix).inspect_err(|cause| columns.fail("prefix", cause)).ok();
+        let duid = columns.parse("duid", &self.duid, duid).unwrap_or_default();
+        for (column, is_absent) in
+            [("duid", given(&self.duid).is_none()), ("iaid", self.iaid.is_none())]
+        {
+            if is_absent && needs_client(&self.state) {
+                columns.fail(column, "a value is required for an active lease");
             }
         }
+        let hardware = columns.parse("mac", &self.mac, value::mac).unwrap_or_default();
+        let path = columns.parse("relay_path", &self.relay_path, relay_path).unwrap_or_default();
+        let is_declined = columns.is_declined(&self.state);
+        if is_declined && prefix.is_some_and(|prefix| !prefix.is_address()) {
+            let cause = "only addresses can be declined; to keep a prefix from being delegated, \
+                         add it to the pool's `exclude` setting";
+            columns.fail("state", cause);
+        }
+        let prefix = prefix.filter(|_| columns.0.is_empty()).ok_or(columns.0)?;
+        let host_name = value::client_octets(given(&self.hostname).unwrap_or_default());
+        let device = Device6::new(VpnNumber::GLOBAL, &duid, &host_name, path);
+        let details = Details6::of(device, prefix, self.iaid.unwrap_or(0));
+        Ok(LeaseValues6 { details, hardware, is_declined })
     }
 }
 

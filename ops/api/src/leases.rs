@@ -1,11 +1,14 @@
 //! The JSON shapes of `/v1/leases`, and of leases in files.
 
+use crate::lease_columns::{Columns, given, needs_client};
 use crate::open_enum::open_enum;
 use crate::text::{hex, relay_identifier};
 use crate::waits::Wait;
-use ops_config::value::{client_text, readable_text};
+use ops_config::value::{self, client_text, readable_text};
 use ops_config::vpn_of_number;
-use replication_ledger::{Binding, BindingState, LedgerView, Octets, Timestamp};
+use replication_ledger::{
+    Binding, BindingState, ClientKey, HardwareAddress, LedgerView, Octets, Timestamp,
+};
 use serde::{Deserialize, Serialize};
 use std::net::Ipv4Addr;
 use utoipa::ToSchema;
@@ -197,6 +200,29 @@ pub struct LeaseRecord {
     /// The lease state: `active` or `declined`. The default is `active`.
     #[serde(default)]
     pub state: Option<String>,
+}
+
+impl LeaseRecord {
+    /// Returns the client, its MAC address, option 82, and whether the address is declined.
+    ///
+    /// # Errors
+    /// All mistakes, each after the name of its column.
+    pub fn values(&self) -> Result<(ClientKey, HardwareAddress, Octets, bool), Vec<String>> {
+        let mut columns = Columns::default();
+        let hardware = columns.parse("mac", &self.mac, value::mac).unwrap_or_default();
+        let client = match columns.parse("client_id", &self.client_id, value::hex) {
+            Some(octets) => ClientKey::from_identifier(&octets),
+            None => ClientKey::from_hardware(&hardware),
+        };
+        let option_82 =
+            columns.parse("relay_agent_information", &self.relay_agent_information, value::hex);
+        let is_declined = columns.is_declined(&self.state);
+        if needs_client(&self.state) && given(&self.mac).or(given(&self.client_id)).is_none() {
+            columns.fail("state", "an active lease needs a value for `mac` or `client_id`");
+        }
+        let values = (client, hardware, option_82.unwrap_or_default(), is_declined);
+        if columns.0.is_empty() { Ok(values) } else { Err(columns.0) }
+    }
 }
 
 /// The result of importing IPv4 leases.

@@ -20,6 +20,7 @@ pub mod events;
 pub mod health;
 pub mod history;
 pub mod hosts;
+mod lease_columns;
 pub mod lease_file6;
 pub mod lease_summary;
 pub mod leases;

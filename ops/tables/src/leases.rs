@@ -78,31 +78,8 @@ impl Record for LeaseRecord {
     }
 
     fn mistakes(&self) -> Vec<String> {
-        fn given(text: &Option<String>) -> Option<&str> {
-            text.as_deref().filter(|text| !text.is_empty())
-        }
-        let hex = |text| given(text).and_then(|text| value::hex(text).err());
-        let state = given(&self.state).unwrap_or("active");
-        let is_anonymous = given(&self.mac).or(given(&self.client_id)).is_none();
-        let state = match state {
-            "active" if is_anonymous => {
-                Some("an active lease needs a value for `mac` or `client_id`".to_owned())
-            }
-            "active" | "declined" => None,
-            other => Some(format!("`{other}` is not a valid state; use `active` or `declined`")),
-        };
-        let causes = [
-            ("mac", given(&self.mac).and_then(|text| value::mac(text).err())),
-            ("client_id", hex(&self.client_id)),
-            ("relay_agent_information", hex(&self.relay_agent_information)),
-            ("expires", wrong_unit(self.expires)),
-            ("cltt", wrong_unit(self.cltt)),
-            ("state", state),
-        ];
-        causes
-            .into_iter()
-            .filter_map(|(column, cause)| Some(format!("{column}: {}", cause?)))
-            .collect()
+        let of_times = wrong_units([("expires", self.expires), ("cltt", self.cltt)]);
+        self.values().err().into_iter().flatten().chain(of_times).collect()
     }
 
     fn warning(columns: &[&str]) -> Option<&'static str> {
@@ -117,10 +94,14 @@ pub(crate) fn text(value: Option<&impl ToString>) -> String {
     value.map(ToString::to_string).unwrap_or_default()
 }
 
-/// Returns the mistake of a time that is not in seconds since 1970.
-pub(crate) fn wrong_unit(seconds: Option<u64>) -> Option<String> {
-    let seconds = seconds.filter(|seconds| has_subsecond_unit(*seconds))?;
-    Some(format!("`{seconds}` {}", TimeError::Milliseconds))
+/// Returns the mistakes of the columns whose time is not in seconds since 1970.
+pub(crate) fn wrong_units(
+    times: impl IntoIterator<Item = (&'static str, Option<u64>)>,
+) -> impl Iterator<Item = String> {
+    times.into_iter().filter_map(|(column, seconds)| {
+        let seconds = seconds.filter(|seconds| has_subsecond_unit(*seconds))?;
+        Some(format!("{column}: `{seconds}` {}", TimeError::Milliseconds))
+    })
 }
 
 /// Reports a row that is cut off before `expires`. Its lease would never end.

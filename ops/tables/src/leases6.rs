@@ -1,6 +1,6 @@
 //! IPv6 leases as rows.
 
-use crate::leases::{check_length, moment, text, wrong_unit};
+use crate::leases::{check_length, moment, text, wrong_units};
 use crate::records::{Record, RowReader, first_keys};
 use ops_api::lease_file6::LeaseRecord6;
 use ops_api::leases::LeaseRecord;
@@ -75,8 +75,7 @@ impl Record for LeaseRecord6 {
             ("preferred_until", self.preferred_until),
             ("cltt", self.cltt),
         ];
-        let of_times = times.map(|(column, time)| Some(format!("{column}: {}", wrong_unit(time)?)));
-        self.values().err().into_iter().flatten().chain(of_times.into_iter().flatten()).collect()
+        self.values().err().into_iter().flatten().chain(wrong_units(times)).collect()
     }
 
     fn warning(columns: &[&str]) -> Option<&'static str> {

@@ -93,36 +93,10 @@ fn lease(
     view: &impl LedgerView,
     now: Timestamp,
 ) -> Result<Option<ImportedLease>, String> {
-    let mac = record.mac.as_deref().filter(|text| !text.is_empty());
-    let hardware = mac.map(value::mac).transpose().map_err(|reason| format!("mac: {reason}"))?;
-    let hardware = hardware.unwrap_or_default();
-    let client_id = record.client_id.as_deref().filter(|text| !text.is_empty());
-    let client = match client_id {
-        None => ClientKey::from_hardware(&hardware),
-        Some(text) => {
-            let octets = value::hex(text).map_err(|reason| format!("client_id: {reason}"))?;
-            ClientKey::from_identifier(&octets)
-        }
-    };
-    let option_82 = record.relay_agent_information.as_deref().filter(|text| !text.is_empty());
-    let option_82 = option_82.map(value::hex).transpose();
-    let relay_agent_information =
-        option_82.map_err(|reason| format!("relay_agent_information: {reason}"))?;
+    let (client, hardware, relay_agent_information, is_declined) =
+        record.values().map_err(|mistakes| mistakes.join("; "))?;
     let vpn = number_of_vpn(view.globals(), record.vpn.as_deref().unwrap_or_default());
     let vpn = vpn.map_err(|error| format!("vpn: there is no {error}"))?;
-    let is_declined = match record.state.as_deref() {
-        None | Some("" | "active") => false,
-        Some("declined") => true,
-        Some(other) => return Err(format!("state: `{other}` is not `active` or `declined`")),
-    };
-    // Both dhcpd and Kea forget the client that declined an address.
-    if mac.is_none() && client_id.is_none() && !is_declined {
-        return Err(
-            "an active lease needs `mac` or `client_id`; to block an address that has no client, \
-             use the state `declined`"
-                .to_owned(),
-        );
-    }
     let left = record.expires.map(|expires| expires.saturating_sub(now.seconds()));
     if left == Some(0) {
         return Ok(None);
@@ -139,7 +113,7 @@ fn lease(
         reservation: None,
         giaddr: record.giaddr.unwrap_or(Ipv4Addr::UNSPECIFIED),
         details: Details::V4 {
-            relay_agent_information: relay_agent_information.unwrap_or_default(),
+            relay_agent_information,
             host_name: value::client_octets(record.hostname.as_deref().unwrap_or_default()),
             vendor_class_identifier: Octets::default(),
         },
