@@ -82,3 +82,14 @@ fn a_configuration_may_be_sent_as_json() {
     let shown: Value = serde_json::from_str(&called.get("/v1/config").1).expect("it is JSON");
     assert_eq!(shown["source"], NETWORK);
 }
+
+#[test]
+fn both_families_accept_line_selectors_with_hyphens() {
+    let called = Called::configured();
+    for path in ["leases", "leases6", "why", "why6"] {
+        for key in ["circuit-id", "remote-id", "subscriber-id"] {
+            let (_, text) = called.get(&format!("/v1/{path}?{key}=a"));
+            assert!(!text.contains("unknown field"), "{path}: {text}");
+        }
+    }
+}

@@ -28,10 +28,13 @@ struct Why6Query {
     /// The DUID in hexadecimal.
     duid: Option<String>,
     /// The interface ID, as text or as hexadecimal with a `0x` prefix.
+    #[serde(alias = "circuit-id")]
     circuit_id: Option<String>,
     /// The remote ID without its enterprise number, as text or as hexadecimal with a `0x` prefix.
+    #[serde(alias = "remote-id")]
     remote_id: Option<String>,
     /// The subscriber ID, as text or as hexadecimal with a `0x` prefix.
+    #[serde(alias = "subscriber-id")]
     subscriber_id: Option<String>,
     /// An address that the client holds or has requested, or an address within its delegated
     /// prefix.
