@@ -62,7 +62,8 @@ impl<'a> Message<'a> {
     /// Decodes a message.
     ///
     /// # Errors
-    /// It is too short or a relay layer, or an identifier, an IA or its VPN is malformed.
+    /// It is too short or a relay layer, an identifier or an IA is malformed, or its VSS option is
+    /// truncated.
     pub fn decode(octets: &'a [u8]) -> Result<Self, DecodeError> {
         let (&[message_type, transaction_id @ ..], rest) =
             octets.split_first_chunk::<4>().ok_or(DecodeReason::Truncated)?;
@@ -76,7 +77,6 @@ impl<'a> Message<'a> {
             let is_well_formed = match code {
                 OptionCode::CLIENT_ID => duid::is_valid(set_once(&mut client_id, code, value)?),
                 OptionCode::SERVER_ID => duid::is_valid(set_once(&mut server_id, code, value)?),
-                OptionCode::VSS => Vss::decode(value).is_ok(),
                 _ => IaType::of(code).is_none_or(|ia_type| {
                     Ia::decode(ia_type, value).is_some_and(Ia::is_well_formed)
                 }),

@@ -72,7 +72,6 @@ impl<'a> RelayLayer<'a> {
             let is_well_formed = match code {
                 OptionCode::RELAY_MESSAGE => !set_once(&mut inner, code, value)?.is_empty(),
                 OptionCode::REMOTE_ID => value.len() >= size_of::<u32>(),
-                OptionCode::VSS => Vss::decode(value).is_ok(),
                 _ => true,
             };
             if !is_well_formed {

@@ -44,6 +44,13 @@ fn a_solicit_is_read_without_its_temporary_addresses() {
     assert!(message.ias().flat_map(Ia::leases).eq([IaLease::prefix(ip("::"), 56)]));
 }
 
+#[test]
+fn a_prefix_hint_longer_than_128_bits_is_ignored() {
+    let octets = hex(&SOLICIT.replace(" 38 ", " 81 "));
+    let message = Message::decode(&octets).unwrap();
+    assert!(message.ias().map(|ia| ia.leases().count()).eq([0, 0]));
+}
+
 // proves [V-04]
 #[test]
 fn a_duid_of_any_type_has_3_to_130_octets() {
@@ -72,7 +79,7 @@ fn only_essential_options_refuse_a_message() {
         ("0003 0004 00000002", Some(OptionMalformed)),
         ("0003 0011 00000002 00000000 00000000 0005 0001 20", Some(OptionMalformed)),
         ("0003 0011 00000002 00000000 00000000 0005 0018 20", Some(OptionMalformed)),
-        ("0044 0000", Some(OptionMalformed)),
+        ("0044 0000", None),
         ("0001 0003 000102", Some(OptionRepeated)),
     ] {
         let octets = hex(&format!("{SOLICIT} {tail}"));

@@ -115,7 +115,7 @@ impl Request {
             return Err(Refusal::malformed("an active leasequery cannot have an end time"));
         }
         let scope = Scope::from_vss(options.get(OptionCode::VSS))
-            .ok_or(Refusal::malformed("the VSS option has an unassigned type"))?;
+            .ok_or(Refusal::malformed("the VSS option is malformed or has an unassigned type"))?;
         Ok(Request { key: query.key, link: query.link, scope, window })
     }
 

@@ -241,6 +241,15 @@ fn each_vpn_has_its_own_leases_and_only_the_relay_agent_chooses_it() {
     assert_eq!(fixture.obtain(&red), fixture.obtain(&host(2).with(68, RED)));
     assert_eq!(fixture.reply(&red).packet().layers.option(OptionCode::VSS), Some(RED));
     assert_eq!(fixture.serve(&host(3).relayed_with(68, b"\0green")), Err(DropReason::NoSubnet));
+    assert_eq!(fixture.serve(&host(3).relayed_with(68, b"")), Err(DropReason::NoSubnet));
+}
+
+#[test]
+fn a_malformed_vss_option_is_ignored_without_vpns() {
+    let mut fixture = Fixture6::new();
+    for ask in [router(1).with(68, b""), router(2).relayed_with(68, b"")] {
+        assert_eq!(fixture.obtain(&ask).len(), 1);
+    }
 }
 
 #[test]

@@ -5,6 +5,11 @@ use super::{OptionCode, Options};
 use crate::reader::Reader;
 use std::net::Ipv6Addr;
 
+/// The fixed part of an IA Address option, in octets.
+const IA_ADDRESS_LEN: usize = 24;
+/// The fixed part of an IA Prefix option, in octets.
+const IA_PREFIX_LEN: usize = 25;
+
 /// What an IA holds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum IaType {
@@ -67,10 +72,14 @@ impl<'a> Ia<'a> {
         Some(Self { ia_type, iaid, t1, t2, options })
     }
 
-    /// True if none of its leases is malformed.
+    /// True if none of its leases is too short. A prefix longer than 128 bits names no lease, so
+    /// it is only ignored.
     pub(crate) fn is_well_formed(self) -> bool {
-        let mut values = self.options.all(self.ia_type.lease_code());
-        values.all(|value| IaLease::decode(self.ia_type, value).is_some())
+        let len_min = match self.ia_type {
+            IaType::Address => IA_ADDRESS_LEN,
+            IaType::Prefix => IA_PREFIX_LEN,
+        };
+        self.options.all(self.ia_type.lease_code()).all(|value| value.len() >= len_min)
     }
 
     /// Returns its leases, but none of the other type.
