@@ -161,6 +161,10 @@ fn texts_become_these_octets_and_the_same_texts_again() {
     for (name, texts, octets) in [
         ("domain-list", &["a.b", "c.b"][..], "016101620001630162 00"),
         ("dns-servers", &["::1"], "00000000000000000000000000000001"),
+        ("vendor-class", &["343 a b"], "00000157 0003 612062"),
+        ("vendor-class", &["00:00:01:57:00:01:61:00:01:62"], "00000157 0001 61 0001 62"),
+        ("vendor-class", &["00:00:01:57:00:00"], "00000157 0000"),
+        ("vendor-class", &["01:02"], "0102"),
         ("bootfile-param", &["a", "bc"], "0001 61 0002 6263"),
         (
             "ntp-server",
@@ -193,6 +197,9 @@ fn values_that_clients_would_discard_are_refused() {
         ("inf-max-rt", &["86400"], &["86401"]),
         ("bootfile-url", &["tftp://[2001:db8::1]/a"], &["tftp://2001:db8::1/a"]),
         ("bootfile-url", &["http://boot:80/a"], &["boot.efi"]),
+        ("vendor-class", &["343 HTTPClient"], &["HTTPClient"]),
+        ("vendor-class", &["00:00:01:57:00:01:61"], &["00 00 01 57 00 01 61"]),
+        ("vendor-class", &["0x01"], &[""]),
         ("aftr-name", &["a.example"], &["a.example", "b.example"]),
         ("ntp-server", &["2001:db8::1"], &["192.0.2.1"]),
         ("s46-cont-mape", &[rule, "br ::1"], &[rule]),

@@ -35,6 +35,7 @@ fn describe(name: &str, code: OptionCode, format: Format) -> Option<OptionName> 
         Format::TextList => ("string", true, "first, second"),
         Format::Url => ("string", false, "tftp://[2001:db8::69]/boot.efi"),
         Format::Opaque => ("string", false, "01:02:ff"),
+        Format::VendorClass => ("string", false, "343 HTTPClient"),
         Format::DomainName => ("string", false, "example.net"),
         Format::DomainList => ("string", true, "a.example, b.example"),
         Format::SztpRedirect => ("string", true, "https://bootstrap.example:8443"),

@@ -2,7 +2,8 @@
 
 use super::softwire::{LIGHTWEIGHT, MAP_E, MAP_T};
 use super::structures::{
-    ADDRESS_LIST, NTP_SERVERS, REFRESH_TIME, RETRANSMISSION_TIME, TEXT_LIST, URL, VENDOR_OPTIONS,
+    ADDRESS_LIST, NTP_SERVERS, REFRESH_TIME, RETRANSMISSION_TIME, TEXT_LIST, URL, VENDOR_CLASS,
+    VENDOR_OPTIONS,
 };
 use crate::v4::options::format::{VALUE_LEN_MAX, parse_structure, print_structure};
 use crate::v4::options::structure::Structure;
@@ -43,6 +44,8 @@ pub enum Format {
     DomainList,
     /// One domain name.
     DomainName,
+    /// Option 16: an enterprise number and a string, `343 HTTPClient`, or any value in hexadecimal.
+    VendorClass,
     /// Option 17: an enterprise number and its sub-options.
     VendorOptions,
     /// Option 32: seconds, at least 600.
@@ -122,6 +125,7 @@ impl Format {
             Self::AddressList => Own(&ADDRESS_LIST),
             Self::TextList => Own(&TEXT_LIST),
             Self::Url => Own(&URL),
+            Self::VendorClass => Own(&VENDOR_CLASS),
             Self::VendorOptions => Own(&VENDOR_OPTIONS),
             Self::RefreshTime => Own(&REFRESH_TIME),
             Self::NtpServers => Own(&NTP_SERVERS),

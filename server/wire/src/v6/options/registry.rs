@@ -70,7 +70,7 @@ table! {
     13  STATUS_CODE              "status-code"              Protocol           "RFC 9915"
     14  RAPID_COMMIT             "rapid-commit"             Protocol           "RFC 9915"
     15  USER_CLASS               "user-class"               TextList           "RFC 9915"
-    16  VENDOR_CLASS             "vendor-class"             Opaque             "RFC 9915"
+    16  VENDOR_CLASS             "vendor-class"             VendorClass        "RFC 9915"
     17  VENDOR_OPTS              "vendor-opts"              VendorOptions      "RFC 9915"
     18  INTERFACE_ID             "interface-id"             Protocol           "RFC 9915"
     19  RECONFIGURE_MESSAGE      "reconfigure-message"      Protocol           "RFC 9915"

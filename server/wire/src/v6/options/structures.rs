@@ -43,6 +43,25 @@ pub(super) static URL: Structure = Structure {
     write: |_, text, out| is_url(text).then(|| out.extend(text.bytes())),
 };
 
+pub(super) static VENDOR_CLASS: Structure = Structure {
+    wanted: "an enterprise number and a string, such as `343 HTTPClient`, or hexadecimal octets",
+    is_list: false,
+    read: |value| {
+        let text = read_vendor_class(value).unwrap_or_else(|| hexadecimal(value));
+        (!value.is_empty()).then(|| vec![text])
+    },
+    write: |place, text, out| match text.split_once(' ') {
+        Some((enterprise, class)) => {
+            // A leading zero suggests hexadecimal octets that are separated by spaces.
+            let number =
+                enterprise.parse::<u32>().ok().filter(|it| it.to_string() == enterprise)?;
+            out.extend(number.to_be_bytes());
+            (TEXT_LIST.write)(place, class, out)
+        }
+        None => parse_hexadecimal(text).map(|octets| out.extend(octets)),
+    },
+};
+
 pub(super) static VENDOR_OPTIONS: Structure = Structure {
     wanted: "an enterprise number and its sub-options in hexadecimal",
     is_list: false,
@@ -96,6 +115,13 @@ pub(super) static NTP_SERVERS: Structure = Structure {
         Writer::append(out, |writer| writer.option(code, &value)).ok()
     },
 };
+
+/// Returns `None` unless the option has exactly one string.
+fn read_vendor_class(value: &[u8]) -> Option<String> {
+    let (enterprise, data) = value.split_first_chunk()?;
+    let [class]: [String; 1] = (TEXT_LIST.read)(data)?.try_into().ok()?;
+    Some(format!("{} {class}", u32::from_be_bytes(*enterprise)))
+}
 
 fn read_seconds(value: &[u8]) -> Option<Vec<String>> {
     Some(vec![u32::from_be_bytes(value.try_into().ok()?).to_string()])
