@@ -12,6 +12,7 @@ mod allocation;
 mod answer;
 mod association;
 mod classes;
+mod http_boot;
 pub(crate) mod index;
 mod link;
 mod messages;

@@ -3,6 +3,7 @@
 //! come before its others.
 
 use super::allocation::Choice;
+use super::http_boot::missing_vendor_class;
 use super::request::Request;
 use crate::allocation::contested::uncontested;
 use crate::context::DecisionContext;
@@ -77,6 +78,7 @@ pub(super) fn options<'c, 'm: 'c>(
             }
         }
     }
+    found.extend(missing_vendor_class(request.message, found.iter().copied()));
     found.retain(|option| match option.sending {
         Sending::Usual => requested.clone().any(|code| code.0 == option.code),
         Sending::Always => true,

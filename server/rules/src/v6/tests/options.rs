@@ -79,6 +79,29 @@ fn architecture_types_are_among_those_of_the_client() {
     );
 }
 
+#[test]
+fn http_boot_firmware_gets_its_vendor_class_unless_one_is_configured() {
+    let sent = |ask: &Ask, options: &[&OptionValue6]| -> Vec<Vec<u8>> {
+        let mut fixture =
+            Fixture6::with(|it| it.ipv6.options.extend(options.iter().copied().cloned()));
+        let reply = fixture.reply(ask);
+        reply.packet().message.options.all(OptionCode::VENDOR_CLASS).map(Vec::from).collect()
+    };
+    let firmware = |class: &[u8]| Ask::solicit(1).with(6, &[0, 59, 0, 16]).with(16, class);
+    let http = firmware(b"\0\0\x01\x57\0\x15HTTPClient:Arch:00016");
+    let pxe = firmware(b"\0\0\x01\x57\0\x14PXEClient:Arch:00007");
+    let url = option(59, b"http://boot/a.efi");
+    for url in [&url, &option(59, b"HTTPS://boot/a.efi")] {
+        assert_eq!(sent(&http, &[url]), [b"\0\0\x01\x57\0\x0aHTTPClient"]);
+    }
+    assert_eq!(sent(&http, &[&url, &option(16, b"own")]), [b"own"]);
+    let never = OptionValue6 { sending: Sending::Never, ..option(16, b"") };
+    assert!(sent(&http, &[&url, &never]).is_empty());
+    assert!(sent(&http, &[&option(59, b"tftp://boot/a.efi")]).is_empty());
+    assert!(sent(&http, &[]).is_empty());
+    assert!(sent(&pxe, &[&url]).is_empty());
+}
+
 // proves
 #[test]
 fn the_prefix_of_the_link_is_excluded_on_request() {
