@@ -10,6 +10,7 @@ import subprocess
 import sys
 import time
 import tomllib
+from collections.abc import Iterator
 from pathlib import Path
 
 import packets
@@ -45,6 +46,11 @@ def enter_namespace():
         os.execvp("unshare", ["unshare", "--net", sys.executable, "-B", *sys.argv])
 
 
+def ip(commands: str, *wrapper: str) -> None:
+    """Runs one `ip` command per line."""
+    subprocess.run([*wrapper, "ip", "-batch", "-"], input=commands, text=True, check=True)
+
+
 class Machine:
     def __init__(self, wire):
         # It ends when its input does, so nothing outlives the test.
@@ -59,8 +65,8 @@ class Machine:
             address add {SERVER}/24 dev eth0
             neighbour add {GATEWAY} lladdr {GATEWAY_MAC} dev eth0
             route add default via {GATEWAY}"""
-        subprocess.run(["ip", "-batch", "-"], input=outside, text=True, check=True)
-        subprocess.run([*self.inside, "ip", "-batch", "-"], input=inside, text=True, check=True)
+        ip(outside)
+        ip(inside, *self.inside)
         self.wire = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(0x0800))
         self.wire.bind((wire, 0))
 
@@ -78,6 +84,11 @@ class Machine:
                     raise Failure(f"{command[0]} does not start:\n{log.read_text(errors='replace')[-1000:]}")
                 time.sleep(0.005)
             yield
+        except Failure as failure:
+            if process.poll() is not None:
+                failure.add_note(f"{command[0]} exited with status {process.returncode}:")
+                failure.add_note(log.read_text(errors="replace")[-1000:])
+            raise
         finally:
             process.kill()
             process.wait()
@@ -119,12 +130,18 @@ class Machine:
         return done.stdout
 
     @contextlib.contextmanager
-    def moved_in(self, folder):
-        """Runs a new member with the files of an import, as docs/operate/moving-in.md says."""
-        (folder / "member.toml").write_text(MEMBER)
+    def serving(self, folder: Path, member: str, network_file: str) -> Iterator[None]:
+        """Runs a new cluster of one server. `member` is the text of its member.toml."""
+        (folder / "member.toml").write_text(member)
         with self.running([LEASEHOLD, "serve", "--config", "member.toml"], folder, "member_started"):
             self.leasehold(folder, "cluster", "init")
-            self.leasehold(folder, "config", "apply", "site/network.toml")
+            self.leasehold(folder, "config", "apply", network_file)
+            yield
+
+    @contextlib.contextmanager
+    def moved_in(self, folder):
+        """Runs a new member with the files of an import, as docs/operate/moving-in.md says."""
+        with self.serving(folder, MEMBER, "site/network.toml"):
             for kind in ("host", "lease"):
                 if (folder / f"site/{kind}s.jsonl").stat().st_size:
                     self.leasehold(folder, kind, "import", f"site/{kind}s.jsonl")
