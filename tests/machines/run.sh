@@ -15,38 +15,10 @@ here=$(realpath "$(dirname "$0")")
 packages=$1 load=$2
 shift 2
 [ $# -gt 0 ] || set -- server links concentrator vrf ipv6 rpm
-GUEST=linux-image-amd64,initramfs-tools,udev,kmod,systemd,systemd-sysv,dbus,libstdc++6,procps
-TOOLS=iproute2,nftables,udhcpc,iputils-ping,tcpdump,curl,jq,openssl,rpm,qemu-system-x86
 MINUTES_MAX=30
 
-skip() { echo "SKIPPED machines: $1" >&2; exit 0; }
-[ "$(id -u)" = 0 ] || skip "needs root"
-[ "$(uname -m)" = x86_64 ] || skip "needs x86_64"
-for program in systemd-nspawn debootstrap mke2fs; do
-  command -v $program >/dev/null || skip "needs $program"
-done
-work=$(mktemp -d)
-trap '[ -n "${KEEP:-}" ] || rm -rf "$work"' EXIT
-
-# QEMU runs from the tree of the guest, so this machine needs none of its own.
-cache=${XDG_CACHE_HOME:-$HOME/.cache}/leasehold/machine
-machine=$cache/$(echo "$GUEST,$TOOLS" | cat - "$here/checks.service" | sha256sum | cut -c 1-16)
-if [ ! -e "$machine/disk" ]; then
-  rm -rf "$cache"
-  mkdir -p "$machine"
-  debootstrap --variant=minbase --include="$GUEST,$TOOLS" bookworm "$machine/tree" \
-    >"$work/debootstrap.out" || { tail "$work/debootstrap.out" >&2; exit 1; }
-  rm "$machine"/tree/var/cache/apt/archives/*.deb
-  echo debian >"$machine/tree/etc/hostname"
-  cp "$here/checks.service" "$machine/tree/etc/systemd/system"
-  # Unpacking all drivers would take most of the boot.
-  printf 'MODULES=list\n' >"$machine/tree/etc/initramfs-tools/conf.d/small"
-  printf '%s\n' virtio_pci virtio_blk crc32c_generic ext4 >"$machine/tree/etc/initramfs-tools/modules"
-  systemd-nspawn --quiet --register=no --keep-unit --pipe --directory="$machine/tree" \
-    update-initramfs -u </dev/null >>"$work/debootstrap.out" 2>&1
-  mke2fs -q -t ext4 -d "$machine/tree" "$machine/disk.new" 4G >/dev/null
-  mv "$machine/disk.new" "$machine/disk"
-fi
+# shellcheck source=prepare.sh
+. "$here/prepare.sh"
 
 cp -r "$packages"/*.{deb,rpm} "$here/guest.sh" "$here/parts" "$work"
 dpkg-deb --extract "$packages"/leasehold_*.deb "$work/unpacked"
