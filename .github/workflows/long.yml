@@ -27,6 +27,8 @@ jobs:
           - upgrade-0.1.0
           - upgrade-0.2.0
           - imports
+          - differential6
+          - boot
           - packages
           - screens
           - alerts

@@ -189,6 +189,12 @@ pub(crate) const PARTS: &[Part] = &[
         ..SYSTEM
     },
     Part {
+        name: "differential6",
+        about: "DHCPv6 exchanges that both Kea and dhcpd serve",
+        steps: &[Script("differential6", "python3 -B tests/differential/dhcpv6.py")],
+        ..SYSTEM
+    },
+    Part {
         name: "browser",
         about: "the console in Chromium (CONSOLE_PICTURES)",
         steps: &[Script("browser", "tests/console/run.sh")],
@@ -346,6 +352,24 @@ pub(crate) const PARTS: &[Part] = &[
             "python3 -B tests/differential/run.py --screen \
              --count ${IMPORT_COUNT:-700} --seed ${IMPORT_SEED:-1}",
         )],
+        profile: "dev",
+        ..LONG_AS_ROOT
+    },
+    Part {
+        name: "differential6",
+        about: "the same part of test-system, with more seeds (DHCPV6_ROUNDS, DHCPV6_SEED)",
+        steps: &[Script(
+            "differential6",
+            "python3 -B tests/differential/dhcpv6.py --count 10000 \
+             --rounds ${DHCPV6_ROUNDS:-3} --seed ${DHCPV6_SEED:-1}",
+        )],
+        profile: "dev",
+        ..LONG_AS_ROOT
+    },
+    Part {
+        name: "boot",
+        about: "OVMF and iPXE boot over IPv6 in QEMU, with the manual's configuration",
+        steps: &[Script("boot", "tests/machines/boot.sh")],
         profile: "dev",
         ..LONG_AS_ROOT
     },
