@@ -1,6 +1,6 @@
 //! The limits of a line, a MAC address and a class.
 
-use super::site::{Kind, POOL_LEN, Policy, client, for_each_kind};
+use super::site::{BLANK_LINE, Kind, POOL_LEN, Policy, client, for_each_kind};
 
 // proves [O-08]
 #[test]
@@ -9,6 +9,13 @@ fn one_line_cannot_take_a_whole_pool() {
         let share = if site.kind == Kind::Prefix { 8 } else { usize::from(POOL_LEN / 2) };
         assert_eq!(site.served(|number| client(number, number, "a")), share);
         assert!(site.obtain(client(99, 99, "b")).is_ok());
+    });
+}
+
+#[test]
+fn clients_with_an_empty_remote_id_share_no_default_limit() {
+    for_each_kind(Policy::default(), |site| {
+        assert_eq!(site.served(|number| client(number, number, BLANK_LINE)), usize::from(POOL_LEN));
     });
 }
 

@@ -6,6 +6,8 @@ use replication_ledger::*;
 use server_wire::{MessageType, v6};
 
 pub(super) const POOL_LEN: u8 = 64;
+/// The `line` of a client whose relay agent sends a Remote-ID of length zero.
+pub(super) const BLANK_LINE: &str = " ";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
@@ -29,15 +31,15 @@ pub(super) fn client(id: u8, mac: u8, line: &'static str) -> Client {
 
 impl Client {
     pub(super) fn ask4(self, ask: fixture::Ask) -> fixture::Ask {
-        let (ask, line) = (ask.with(61, &[0, self.id]), self.line.as_bytes());
-        if line.is_empty() { ask } else { ask.relay(&[&[2, line.len() as u8], line].concat()) }
+        let (ask, line) = (ask.with(61, &[0, self.id]), self.line.trim().as_bytes());
+        if self.line.is_empty() { ask } else { ask.relay(&[&[2, line.len() as u8], line].concat()) }
     }
 
     pub(super) fn solicit(self, kind: Kind) -> fixture6::Ask {
         let ia_type = if kind == Kind::Prefix { v6::IaType::Prefix } else { v6::IaType::Address };
         let ask = fixture6::Ask::solicit(self.id.into()).only(ia_type);
         let ask = ask.relayed_with(79, &[0, 1, 2, 0, 0, 0, 0, self.mac]);
-        if self.line.is_empty() { ask } else { ask.behind(self.line) }
+        if self.line.is_empty() { ask } else { ask.behind(self.line.trim()) }
     }
 }
 

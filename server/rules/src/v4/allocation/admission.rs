@@ -113,11 +113,11 @@ fn check_mac_and_line<V: LedgerView>(
     let by_circuit_id = by_circuit_id.or(rules.addresses_per_circuit_id_max);
     let limit = match (relay.remote_id, relay.circuit_id, by_circuit_id) {
         (_, Some(_), Some(max)) => Limit::configured(max),
-        (Some(_), circuit_id, _) if by_remote_id.is_none() => {
+        (Some([_, ..]), circuit_id, _) if by_remote_id.is_none() => {
             let name = circuit_id.map_or(DefaultLimit::RemoteId, |_| DefaultLimit::Circuit);
             Limit::default_for_line(name, context.index.pool_len(context.settings(), subnet))
         }
-        // Without a remote-id, the circuit may be the interface of a whole network.
+        // With a missing or empty remote-id, the circuit may be the interface of a whole network.
         _ => return Ok(()),
     };
     let line = Line::new(request.message.header.giaddr, relay.remote_id, relay.circuit_id);

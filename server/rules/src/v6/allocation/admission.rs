@@ -114,7 +114,8 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         let rules = &request.link.named.clients;
         let has_limit = self.line_limit_of_class().is_some()
             || rules.addresses_per_line_max.or(rules.prefixes_per_line_max).is_some();
-        let line_id = self.subscriber().filter(|_| !has_limit).or(request.parsed.remote_id());
+        let remote_id = request.parsed.remote_id().filter(|id| has_limit || !id.is_empty());
+        let line_id = self.subscriber().filter(|_| !has_limit).or(remote_id);
         // Most relay agents send one Interface-Id for a whole link, whose clients need many offers.
         let interface_id = request.parsed.interface_id().filter(|_| has_limit || line_id.is_some());
         CircuitKey::new(&place, interface_id, line_id, pools_len(request.link, ia_type))
@@ -128,6 +129,8 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         match (self.request.line(), self.line_limit_of_class().or(configured)) {
             (Line::Unnamed6(_), _) | (Line::Circuit6(..), None) | (_, Some(u32::MAX)) => None,
             (_, Some(max)) => Some(Limit::configured(max)),
+            // An empty Remote-ID identifies no line.
+            (Line::Remote([]) | Line::CircuitOfRemote([], _), None) => None,
             // A subscriber is one client, whatever DUIDs it sends.
             (_, None) if self.subscriber().is_some() => None,
             (_, None) => {
