@@ -108,11 +108,11 @@ class Reply:
 
     def __init__(self, data: bytes, port: int) -> None:
         self.port = port
-        self.interface_ids = []
+        self.interface_ids: list[bytes] = []
         while data[0] == RELAY_REPLY:
-            options = dict(decode(data[34:]))
-            self.interface_ids.append(options.get(INTERFACE_ID))
-            data = options[RELAY_MESSAGE]
+            options = list(decode(data[34:]))
+            self.interface_ids += [value for code, value in options if code == INTERFACE_ID]
+            data = dict(options)[RELAY_MESSAGE]
         self.type, self.xid = Type(data[0]), int.from_bytes(data[1:4])
         self.options = list(decode(data[4:]))
 
