@@ -312,7 +312,10 @@ impl Fixture {
 
     /// Decides about a datagram that arrived on this link.
     pub(crate) fn see_from(&mut self, octets: &[u8], link: Option<Ipv4Addr>) -> Seen {
-        let message = Message::decode(octets).expect("tests write messages correctly");
+        self.see_message(&Message::decode(octets).expect("tests write messages correctly"), link)
+    }
+
+    pub(crate) fn see_message(&mut self, message: &Message<'_>, link: Option<Ipv4Addr>) -> Seen {
         let header = &message.header;
         let relayed = !header.giaddr.is_unspecified();
         let source = if relayed { header.giaddr } else { header.ciaddr };
@@ -332,7 +335,7 @@ impl Fixture {
             findings: Default::default(),
         };
         let mut buffer = Vec::new();
-        match decide(&ParsedMessage::new(&message), arrival, &context, &mut self.offers) {
+        match decide(&ParsedMessage::new(message), arrival, &context, &mut self.offers) {
             Intent::Drop(reason) => Seen::Dropped(reason),
             Intent::Record(command) => Seen::Recorded(command),
             Intent::Probe(probe) => Seen::Probed(probe),

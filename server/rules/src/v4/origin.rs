@@ -3,7 +3,7 @@
 //!
 //! giaddr and option 82 decide on which link and line a client is. A host that can forge them gets
 //! the reservation of another line, or an address of another VPN. So [`check_relay`] comes first.
-//! It drops messages of hosts that are no relay agents, and removes an option 82 that no relay
+//! It drops messages of hosts that are no relay agents, and hides an option 82 that no relay
 //! agent wrote. All other code can trust both fields.
 //!
 //! A DHCPRELEASE needs only the identifier and the address of its victim. So an address can be
@@ -18,17 +18,17 @@ use crate::v4::request::Request;
 use crate::v4::subnet_selection;
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{Binding, LedgerView, Line, Settings, VpnAddress};
-use server_wire::{Message, OptionCode};
+use server_wire::Message;
 use std::net::Ipv4Addr;
 
-/// Checks that a relay agent wrote giaddr and option 82. Option 82 without a giaddr is removed
+/// Checks that a relay agent wrote giaddr and option 82. Option 82 without a giaddr is hidden
 /// unless the message came by a link whose switches add it.
 ///
 /// # Errors
 /// The message has a giaddr, but its source is no permitted relay agent.
 // RFC 3046 section 2.1 discards a message with option 82 and without a giaddr. Here it is answered
-// as if it had no option 82. Many switches add the option, and their clients need an address all
-// the same.
+// as if it had no option 82, because many switches add it. [O-01] The reply still echoes the option:
+// some of those switches drop replies without it.
 pub fn check_relay(
     message: &mut Message<'_>,
     source: Ipv4Addr,
@@ -37,7 +37,7 @@ pub fn check_relay(
 ) -> Result<(), DropReason> {
     if message.header.giaddr.is_unspecified() {
         if !trusts_option_82 {
-            message.remove(OptionCode::RELAY_AGENT_INFORMATION);
+            message.distrust_option_82();
         }
         return Ok(());
     }
@@ -79,8 +79,38 @@ pub(crate) fn check_place<V: LedgerView>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fixture::{Ask, RELAY, ip, settings};
+    use crate::fixture::{Ask, Fixture, OUR_ID, RELAY, Reply, Seen, ip, settings};
     use replication_ledger::Prefix;
+    use server_wire::{MessageType, OptionCode};
+
+    // proves [O-01] [O-07]
+    #[test]
+    fn untrusted_option_82_is_echoed_but_not_stored() {
+        const FORGED: &[u8] = b"\x02\x07modem-7";
+        let mut fixture = Fixture::new();
+        let (address, link) = (fixture.obtain(1), Some(ip("10.0.0.2")));
+        for (ask, link, expected) in [
+            (Ask::discover(1), link, MessageType::Offer),
+            (Ask::selecting(1, OUR_ID, address), link, MessageType::Ack),
+            (Ask::renewing(1, address), None, MessageType::Ack),
+            (Ask::init_reboot(1, ip("10.9.0.10")), link, MessageType::Nak),
+        ] {
+            let octets = ask.giaddr(Ipv4Addr::UNSPECIFIED).relay(FORGED).encode();
+            let mut message = Message::decode(&octets).expect("a message");
+            let network = (&settings(), &NetworkIndex::default());
+            assert_eq!(check_relay(&mut message, address, false, network), Ok(()));
+            let reply = match fixture.see_message(&message, link) {
+                Seen::Replied(reply) => reply,
+                Seen::Promised { command, ack, .. } => {
+                    let stored = &command.bind().expect("a lease").details;
+                    assert_eq!(stored.relay_agent_information(), b"");
+                    Reply::decode(&ack)
+                }
+                other => panic!("{other:?}"),
+            };
+            assert_eq!((reply.message_type, reply.option(82)), (expected, Some(FORGED)));
+        }
+    }
 
     #[test]
     fn only_relay_agents_write_option_82() {

@@ -24,7 +24,7 @@ pub struct ParsedMessage<'m> {
 }
 
 impl<'m> ParsedMessage<'m> {
-    /// Parses a message. Call [`check_relay`](crate::check_relay) before, because it removes an
+    /// Parses a message. Call [`check_relay`](crate::check_relay) before, because it hides an
     /// option 82 that no relay agent wrote.
     pub fn new(message: &'m Message<'m>) -> ParsedMessage<'m> {
         let information = message.relay_agent_information();

@@ -157,6 +157,7 @@ pub struct Message<'a> {
     file: &'a [u8; FILE_LEN],
     vendor_area: Option<&'a [u8]>,
     options: OptionList<'a>,
+    has_untrusted_82: bool,
     len: usize,
 }
 
@@ -183,7 +184,8 @@ impl<'a> Message<'a> {
         let sname = reader.array().ok_or(truncated)?;
         let file = reader.array().ok_or(truncated)?;
         let (options, len) = (OptionList::empty(), octets.len());
-        let mut message = Self { header, sname, file, vendor_area: None, options, len };
+        let mut message =
+            Self { header, sname, file, vendor_area: None, options, has_untrusted_82: false, len };
         match *reader.array::<4>().ok_or(truncated)? {
             // [H-01] The cookie shows that options follow.
             COOKIE => message.options.index(octets)?,
@@ -245,9 +247,16 @@ impl<'a> Message<'a> {
         self.len + IP_AND_UDP_HEADER_LEN + FREE_AFTER_LIST_MAX >= len_max
     }
 
-    /// Removes an option, for a sender that must not use it.
-    pub fn remove(&mut self, code: OptionCode) {
-        self.options.remove(code);
+    /// Hides option 82 from all accessors except [`Message::option_82_to_echo`].
+    pub fn distrust_option_82(&mut self) {
+        self.has_untrusted_82 |= self.options.contains(OptionCode::RELAY_AGENT_INFORMATION);
+        self.options.remove(OptionCode::RELAY_AGENT_INFORMATION);
+    }
+
+    /// Returns option 82 as it was received. It may be forged, so only copy it into the reply.
+    pub fn option_82_to_echo(&self) -> Option<&[u8]> {
+        let code = OptionCode::RELAY_AGENT_INFORMATION;
+        if self.has_untrusted_82 { self.options.received(code) } else { self.option(code) }
     }
 
     /// Returns all options, joined, in the order of their first appearance.

@@ -163,7 +163,7 @@ fn reply_len_max(message: &Message<'_>) -> usize {
 /// relay agent removes. `file` and `sname` have only their own texts. A client that sent no cookie
 /// does not know options (RFC 951 section 3).
 fn bootreply_writer<'b>(message: &Message<'_>, buffer: &'b mut Vec<u8>) -> MessageWriter<'b> {
-    let option_82 = message.option(OptionCode::RELAY_AGENT_INFORMATION);
+    let option_82 = message.option_82_to_echo();
     // The value, and a code and a length for each part.
     let option_82_len = option_82.map_or(0, |raw| raw.len() + 2 * raw.len().div_ceil(PART_LEN_MAX));
     let len_max = MESSAGE_LEN_MIN_BOOTP + option_82_len;

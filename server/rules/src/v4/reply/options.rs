@@ -25,11 +25,12 @@ pub(crate) fn option_82_for_relay<'a>(
     message: &'a Message<'_>,
     settings: &Settings,
 ) -> Option<Cow<'a, [u8]>> {
-    let raw = message.option(OptionCode::RELAY_AGENT_INFORMATION)?;
-    let information = message.relay_agent_information()?;
-    if !settings.packet_rules.vss || !information.vss_control() {
+    let raw = message.option_82_to_echo()?;
+    let trusted = message.relay_agent_information();
+    let Some(information) = trusted.filter(|it| settings.packet_rules.vss && it.vss_control())
+    else {
         return Some(raw.into());
-    }
+    };
     let mut rest = Vec::with_capacity(raw.len());
     information.raw_without(&[SubOptionCode::VSS_CONTROL], &mut rest);
     (!rest.is_empty()).then_some(rest.into())

@@ -157,6 +157,11 @@ impl<'a> OptionList<'a> {
         self.slots[usize::from(code.0)] = 0;
     }
 
+    /// Returns the value of an option even if it was removed.
+    pub(crate) fn received(&self, code: OptionCode) -> Option<&[u8]> {
+        self.entries().find(|entry| entry.code == code.0).map(|entry| self.value(entry))
+    }
+
     /// Returns codes and values in the order of their first appearance.
     pub fn iter(&self) -> impl Iterator<Item = (OptionCode, &[u8])> {
         let present = self.entries().filter(|entry| self.contains(OptionCode(entry.code)));
