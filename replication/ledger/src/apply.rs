@@ -288,6 +288,9 @@ impl<T: LedgerTable> Applying<'_, T> {
                 }
                 Ok(Outcome::Done { count })
             }
+            Command::SetInitialDuid(duid) => {
+                Ok(Outcome::Done { count: self.table.globals_mut().set_initial_duid(duid).into() })
+            }
             Command::SetSalt(salt) => {
                 Ok(Outcome::Done { count: self.table.globals_mut().spaces.set_salt(salt).into() })
             }

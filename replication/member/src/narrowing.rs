@@ -101,6 +101,7 @@ impl Narrowing {
             | Command::RemoveTokens(_)
             | Command::SetLegacyOutput(_)
             | Command::SetSalt(_)
+            | Command::SetInitialDuid(_)
             | Command::Register(_)
             | Command::RecordEnd(_)
             | Command::ReportConflict(_)

@@ -98,7 +98,18 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         self.ask_leader(LeaderRequest::Admit(own)).await?;
         tracing::info!(event = "cluster_founded", cluster = %lineage.cluster);
         self.begin_in_newest_version().await;
+        self.generate_server_duid().await?;
         Ok(lineage.cluster)
+    }
+
+    /// Only a new cluster gets this DUID. Upgraded and restored clusters keep theirs [V-05].
+    async fn generate_server_duid(&self) -> Result<(), ReplicationError> {
+        if self.identity.version.get() >= Command::INITIAL_DUID_SINCE {
+            let command = Command::initial_duid(self.entropy.draw().map_err(stopped)?);
+            // The cluster already exists. After a failure, it derives a DUID as older clusters do.
+            let _ = self.commit_one(command, "generating the server DUID").await;
+        }
+        Ok(())
     }
 
     /// Raises the version of a new cluster, so that the operator's next command can use all of it.

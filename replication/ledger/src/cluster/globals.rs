@@ -148,6 +148,9 @@ pub struct Globals {
     pub console_sessions: ConsoleSessions,
     /// The DNS names that were added to the name constraints of the cluster's authority.
     pub authority_names: BTreeSet<String>,
+    /// The DUID that was generated when the cluster was created. Clusters from before format 8
+    /// have none, and derive their DUID from the salt.
+    pub initial_duid: Option<Octets>,
 }
 
 impl Globals {
@@ -184,7 +187,17 @@ impl Globals {
 
     /// The DUID with which all servers answer: the configured one, else one of this cluster.
     pub fn server_duid(&self) -> Octets {
-        self.settings.ipv6.server_duid.clone().unwrap_or_else(|| self.spaces.salt().duid().into())
+        let stored = self.settings.ipv6.server_duid.as_ref().or(self.initial_duid.as_ref());
+        stored.cloned().unwrap_or_else(|| self.spaces.salt().duid().into())
+    }
+
+    /// Returns false, and changes nothing, if clients may already know another DUID [V-05].
+    pub(crate) fn set_initial_duid(&mut self, duid: Octets) -> bool {
+        let is_new = self.initial_duid.is_none() && self.spaces.needs_salt();
+        if is_new {
+            self.initial_duid = Some(duid);
+        }
+        is_new
     }
 
     /// The servers in contact, ascending.

@@ -3,8 +3,8 @@
 use crate::{
     BucketMap, ClientKey, ConfigChange, Details, Details6, DnsResult, EventId, Fingerprint,
     HardwareAddress, HostChange, JournalKind, KeyRange, LeaseKey, LimitedClasses, MemberId, Merge,
-    Merged, PartnerDown, REPLY_SECONDS, Registration, RequestedNames, ReservationKey, Role, Salt,
-    SecretHash, Session, Settings, Settings6, Timestamp, Token, Version,
+    Merged, Octets, PartnerDown, REPLY_SECONDS, Registration, RequestedNames, ReservationKey, Role,
+    Salt, SecretHash, Session, Settings, Settings6, Timestamp, Token, Version,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -309,6 +309,8 @@ pub enum Command {
     /// Adds DNS names to the name constraints of the cluster's authority. The count of the outcome
     /// is the number of new names.
     AddAuthorityNames(Vec<String>),
+    /// Sets the server DUID of a new cluster. The count is 0 if it already has one.
+    SetInitialDuid(Octets),
 }
 
 impl Command {
@@ -316,6 +318,15 @@ impl Command {
     pub const REVOKE_SINCE: Version = Version(8);
     /// The version from which [`Command::AssertLostEntries`] exists.
     pub const LOST_ENTRIES_SINCE: Version = Version(8);
+    /// The first version with [`Command::SetInitialDuid`].
+    pub const INITIAL_DUID_SINCE: Version = Version(8);
+
+    /// Returns the command that gives a new cluster a DUID-LL with a random, locally administered
+    /// Ethernet address. Some embedded clients support only the DUID types of RFC 3315.
+    pub fn initial_duid(random: u128) -> Command {
+        let [a, b, c, d, e, f, ..] = random.to_le_bytes();
+        Command::SetInitialDuid(vec![0, 3, 0, 1, a & 0xfc | 0x02, b, c, d, e, f].into())
+    }
 
     /// True if the command configures IPv6, so that [`Command::SetSalt`] should precede it.
     pub fn configures_ipv6(&self) -> bool {

@@ -137,6 +137,7 @@ pub(crate) fn who_proposes(command: &Command) -> Proposes {
         | Command::SetBuckets { .. }
         | Command::AssertPartnerDown(_)
         | Command::Drain { .. }
+        | Command::SetInitialDuid(_)
         | Command::RaiseVersion { .. } => Proposes::Leader,
     }
 }

@@ -23,6 +23,8 @@ fn a_hand_over_draws_the_salt_that_a_restored_cluster_lacks() {
         let is_raised = || old.member.view().globals().version > Version::FIRST;
         until::<SimRuntime>("the version is raised", is_raised).await;
         let backup = old.copy_of_ledger();
+        let duid = old.member.view().globals().server_duid();
+        assert_eq!(duid[..2], [0, 3], "a new cluster has a DUID-LL");
 
         // The old cluster has no salt, so its keys are those that the new one must not have.
         let (network, oracle) = (Network { len: 12 }, Oracle::default());
@@ -42,6 +44,7 @@ fn a_hand_over_draws_the_salt_that_a_restored_cluster_lacks() {
         old.member.hand_over(restored.peer_address(), &token).await.expect("hands over");
         let key = lease.binding(&*restored.view()).expect("it was handed over").address;
         assert_ne!(key.ip, unsalted.ip);
+        assert_eq!(restored.view().globals().server_duid(), duid);
         old.end_process().await;
         drop(restored.abandon().await);
     });

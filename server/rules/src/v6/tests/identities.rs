@@ -25,6 +25,26 @@ fn the_hardware_address_comes_from_the_configured_sources() {
     assert_eq!(found(direct, Ask { relays: Vec::new(), ..router(1) }), hardware(3));
 }
 
+// proves [V-05]
+#[test]
+fn only_a_new_cluster_gets_a_link_layer_duid() {
+    let mut new = crate::fixture::Fixture::new();
+    new.commit(1, Command::RaiseVersion { version: Version(8) });
+    assert_eq!(new.table.globals().server_duid()[..2], [0, 4], "an upgrade alone changes nothing");
+    for command in
+        [Command::initial_duid(u128::MAX), Command::initial_duid(1), Command::SetSalt(Salt(7))]
+    {
+        new.commit(1, command);
+        assert_eq!(new.table.globals().server_duid().to_string(), "00030001feffffffffff");
+    }
+
+    let mut old = Fixture6::with(|it| it.ipv6.server_duid = None);
+    let before = old.reply(&router(1));
+    let mut upgraded = old.upgraded();
+    upgraded.succeed(Command::initial_duid(1));
+    assert_eq!(upgraded.reply(&router(1)).option(2), before.option(2));
+}
+
 #[test]
 fn a_new_router_gets_the_prefix_of_its_identity() {
     for (identify_by, code) in [
