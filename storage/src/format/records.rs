@@ -230,7 +230,10 @@ variants! {
     TakeOver { since 7: 0 Nothing, 1 Dhcpd, 2 Unowned, 3 All; }
     ClassFamily { since 7: 0 Ipv4, 1 Ipv6, 2 All; }
     IdentifyBy { since 7: 0 Duid, 1 Mac, 2 RemoteId, 3 SubscriberId, 4 InterfaceId; }
-    MacSource { since 7: 0 Relay, 1 Frame, 2 LinkLocal, 3 Duid; }
+    MacSource {
+        since 7: 0 Relay, 1 Frame, 2 LinkLocal, 3 Duid;
+        since 8: 4 DocsisCmts, 5 DocsisModem, 6 RemoteId;
+    }
     TokenRole { since 7: 0 Read, 1 Operate, 2 Admin, 3 Network; }
     Role { since 6: 0 Server, 1 Witness; }
     ReservationKey {

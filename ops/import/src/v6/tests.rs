@@ -37,6 +37,13 @@ fn check(import: Imported, pieces: &[&str]) {
 }
 
 #[test]
+fn docsis_and_remote_id_mac_sources_are_translated() {
+    let config = r#"{"Dhcp6": {"mac-sources": ["docsis-modem", "docsis-cmts", "rfc4649"]}}"#;
+    let expected = r#"mac_from = ["docsis-modem", "docsis-cmts", "remote-id"]"#;
+    check(kea(config, ""), &[expected, "!mac-sources"]);
+}
+
+#[test]
 fn one_site_is_imported_alike_from_both_servers() {
     for import in [kea(KEA, KEA_LEASES), dhcpd(None, DHCPD, [DHCPD_LEASES, ""])] {
         check(

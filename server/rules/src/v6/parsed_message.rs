@@ -8,6 +8,12 @@ use std::net::{Ipv6Addr, SocketAddrV6};
 
 /// The hardware type of Ethernet.
 const ETHERNET: u8 = 1;
+/// The enterprise number of the DOCSIS vendor options.
+const CABLELABS: u32 = 4491;
+/// The DOCSIS sub-option in which a device sends its own MAC address.
+const DEVICE_ID: u16 = 36;
+/// The DOCSIS sub-option in which a CMTS sends the MAC address of the cable modem.
+const CM_MAC_ADDRESS: u16 = 1026;
 /// The room that a usual path needs, in octets.
 const USUAL_PATH_LEN: usize = 160;
 
@@ -110,6 +116,13 @@ impl<'m> ParsedMessage<'m> {
             MacSource::Frame => self.arrival.frame_source.filter(|_| !self.is_relayed()),
             MacSource::LinkLocal => hardware_in(self.client_address()),
             MacSource::Duid => hardware(duid::link_layer_address(self.duid?)?),
+            MacSource::DocsisCmts => self.packet.layers.outwards().find_map(|layer| {
+                ethernet(layer.options.vendor_sub_option(CABLELABS, CM_MAC_ADDRESS)?)
+            }),
+            MacSource::DocsisModem => {
+                ethernet(self.packet.message.options.vendor_sub_option(CABLELABS, DEVICE_ID)?)
+            }
+            MacSource::RemoteId => ethernet(self.remote_id?),
         });
         found.unwrap_or_default()
     }
@@ -132,6 +145,11 @@ impl<'m> ParsedMessage<'m> {
 fn hardware((hardware_type, octets): (u16, &[u8])) -> Option<HardwareAddress> {
     let address = HardwareAddress::new(hardware_type.try_into().ok()?, octets);
     (address.octets() == octets && octets.iter().any(|octet| *octet != 0)).then_some(address)
+}
+
+/// `None` unless the value has the length of an Ethernet address.
+fn ethernet(octets: &[u8]) -> Option<HardwareAddress> {
+    hardware((ETHERNET.into(), octets)).filter(|_| octets.len() == 6)
 }
 
 /// Returns the Ethernet address in a link-local address with a modified EUI-64 (RFC 4291 appendix A).

@@ -20,6 +20,9 @@ const MAC_SOURCES: &[(&str, MacSource)] = &[
     ("frame", MacSource::Frame),
     ("link-local", MacSource::LinkLocal),
     ("duid", MacSource::Duid),
+    ("docsis-cmts", MacSource::DocsisCmts),
+    ("docsis-modem", MacSource::DocsisModem),
+    ("remote-id", MacSource::RemoteId),
 ];
 
 /// The keys of a section and of the levels around it.

@@ -131,6 +131,9 @@ impl Importer6<'_, '_> {
                 "duid" => &["duid"],
                 "ipv6-link-local" => &["link-local"],
                 "client-link-addr-option" | "rfc6939" => &["relay"],
+                "remote-id" | "rfc4649" => &["remote-id"],
+                "docsis-cmts" => &["docsis-cmts"],
+                "docsis-modem" => &["docsis-modem"],
                 _ => {
                     let advice = "This method of determining a client's MAC address is not \
                         supported. Identify the affected hosts by `duid` or `remote-id` instead.";

@@ -36,6 +36,12 @@ pub enum MacSource {
     LinkLocal,
     /// A DUID-LL or DUID-LLT, which may have the address of another interface.
     Duid,
+    /// The cable modem's address, which the CMTS adds for every device behind that modem.
+    DocsisCmts,
+    /// The device ID in the client's own CableLabs vendor option.
+    DocsisModem,
+    /// A Remote-ID (RFC 4649) that consists of an Ethernet address.
+    RemoteId,
 }
 
 /// Rules for the clients of one IPv6 subnet. All subnets of a link have the same `identify_by` and

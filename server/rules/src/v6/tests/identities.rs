@@ -25,6 +25,29 @@ fn the_hardware_address_comes_from_the_configured_sources() {
     assert_eq!(found(direct, Ask { relays: Vec::new(), ..router(1) }), hardware(3));
 }
 
+#[test]
+fn docsis_options_and_the_remote_id_supply_a_mac_address_only_if_configured() {
+    use MacSource::{DocsisCmts, DocsisModem, RemoteId};
+    let found = |sources: &[MacSource], ask: &Ask| {
+        let mut fixture = with_rules(|it| it.mac_from.extend(sources)).upgraded();
+        let leases = fixture.obtain(ask);
+        fixture.binding(leases[0]).hardware
+    };
+    let of_cmts = [0, 0, 0x11, 0x8b, 4, 2, 0, 6, 2, 0, 0, 0, 0, 7];
+    let of_modem = [0, 0, 0x11, 0x8b, 0, 36, 0, 6, 2, 0, 0, 0, 0, 8];
+    let other_vendor = router(1).relayed_with(17, &[0, 0, 0, 9, 4, 2, 0, 6, 2, 0, 0, 0, 0, 6]);
+    let modem = other_vendor.clone().relayed_with(17, &of_cmts).with(17, &of_modem);
+    let modem = modem.relayed_with(37, &[0, 0, 0, 9, 2, 0, 0, 0, 0, 9]);
+    assert_eq!(found(&[], &modem), HardwareAddress::default());
+    for (source, number) in [(DocsisCmts, 7), (DocsisModem, 8), (RemoteId, 9)] {
+        assert_eq!(found(&[source], &modem), hardware(number));
+    }
+    let (forged, truncated) = (router(1).with(17, &of_cmts), router(1).with(17, &of_modem[..13]));
+    for ask in [other_vendor, forged, truncated, router(1).behind("line-100")] {
+        assert_eq!(found(&[DocsisCmts, DocsisModem, RemoteId], &ask), HardwareAddress::default());
+    }
+}
+
 // proves [V-05]
 #[test]
 fn only_a_new_cluster_gets_a_link_layer_duid() {

@@ -74,6 +74,13 @@ impl<'a> Options<'a> {
         self.all(code).next()
     }
 
+    /// Returns a sub-option of this enterprise's Vendor-specific Information.
+    pub fn vendor_sub_option(self, enterprise: u32, code: u16) -> Option<&'a [u8]> {
+        self.all(OptionCode::VENDOR_OPTS)
+            .filter_map(|value| value.strip_prefix(&enterprise.to_be_bytes()))
+            .find_map(|sub_options| Self(sub_options).get(OptionCode(code)))
+    }
+
     /// True if there is an option with this code.
     pub fn has(self, code: OptionCode) -> bool {
         self.get(code).is_some()
