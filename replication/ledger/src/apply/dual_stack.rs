@@ -8,17 +8,25 @@ use super::Applying;
 use crate::view::LedgerTable;
 use crate::{
     ClientDnsNames, ClientKey, Details, Details6, HardwareAddress, HostKey, HostTable, NameEntry,
+    Version,
 };
 use std::sync::Arc;
 
 /// The most holders of a name that are compared with a client, and the most that wait for it.
 const NAMESAKES_LEN_MAX: usize = 16;
+/// The first version in which the MAC address in a DUID pairs two leases.
+const DUID_PAIRING_SINCE: Version = Version(8);
+/// Circuit ID, Remote ID and Subscriber-ID, by their codes in option 82.
+const LINE_IDENTIFIERS: [u8; 3] = [1, 2, 6];
+/// The DHCPv6 option Client Link-Layer Address (RFC 6939).
+const CLIENT_LINK_LAYER_ADDRESS: u16 = 79;
 
 /// What a promise tells about the machine of its client.
 #[derive(Clone, Copy)]
 pub(super) struct Machine<'a> {
     pub(super) client: &'a ClientKey,
     hardware: &'a HardwareAddress,
+    details: &'a Details,
     pub(super) lease6: Option<&'a Details6>,
 }
 
@@ -28,7 +36,7 @@ impl<'a> Machine<'a> {
         hardware: &'a HardwareAddress,
         details: &'a Details,
     ) -> Machine<'a> {
-        Machine { client, hardware, lease6: details.v6() }
+        Machine { client, hardware, details, lease6: details.v6() }
     }
 
     fn keys(self) -> impl Iterator<Item = HostKey<'a>> {
@@ -43,6 +51,33 @@ impl<'a> Machine<'a> {
         let of_hosts = self.keys().flat_map(|key| hosts.with_key(key)).flat_map(|host| &host.keys);
         let mut all = self.keys().chain(of_hosts.filter_map(HostKey::of));
         all.any(|key| other.keys().any(|own| own == key))
+    }
+
+    /// Returns the MAC address in a DUID-LLT or DUID-LL, unless one was observed. Cloned machines
+    /// share a DUID, so an observed address is the better evidence [V-05].
+    fn hardware_in_duid(self) -> Option<HardwareAddress> {
+        let lease = self.lease6.filter(|_| self.hardware.octets().is_empty())?;
+        let ([0, 1, 0, 1, _, _, _, _, mac @ ..] | [0, 3, 0, 1, mac @ ..]) = lease.duid() else {
+            return None;
+        };
+        // The relay agent's observation counts even if `mac_from` does not list it.
+        let observed = lease.path().option(CLIENT_LINK_LAYER_ADDRESS);
+        let is_plausible =
+            mac.len() == 6 && mac != [0; 6] && observed.is_none_or(|it| it.ends_with(mac));
+        is_plausible.then(|| HardwareAddress::new(1, mac))
+    }
+
+    /// True if the DUID of one contains the MAC address of the other, and no line identifier
+    /// differs. `stored` is this machine's lease, which has the line that a unicast renewal lacks.
+    fn matches_by_duid(self, stored: Option<&Details>, other: Machine<'a>) -> bool {
+        let differs = |code| {
+            let own =
+                self.details.relay_sub_option(code).or_else(|| stored?.relay_sub_option(code));
+            own.zip(other.details.relay_sub_option(code)).is_some_and(|(own, other)| own != other)
+        };
+        let (ipv6, ipv4) = if self.lease6.is_some() { (self, other) } else { (other, self) };
+        ipv6.hardware_in_duid() == Some(*ipv4.hardware)
+            && !LINE_IDENTIFIERS.into_iter().any(differs)
     }
 }
 
@@ -59,9 +94,14 @@ impl<T: LedgerTable> Applying<'_, T> {
                     .take(NAMESAKES_LEN_MAX)
             })
         };
+        let address = entry.address;
+        let stored = || table.binding(address).filter(|it| it.client == *machine.client);
         let twins = namesakes(own.ipv6.is_none()).filter(|other| {
             table.binding(other.address).is_some_and(|it| {
-                machine.is(Machine::new(&it.client, &it.hardware, &it.details), table.hosts())
+                let other = Machine::new(&it.client, &it.hardware, &it.details);
+                machine.is(other, table.hosts())
+                    || table.globals().version >= DUID_PAIRING_SINCE
+                        && machine.matches_by_duid(stored().map(|it| &it.details), other)
             })
         });
         if own.ipv6.is_none() {

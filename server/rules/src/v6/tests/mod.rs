@@ -5,6 +5,7 @@ mod availability;
 mod extensions;
 mod identities;
 mod messages;
+mod names;
 mod options;
 
 use super::fixture::*;
