@@ -49,7 +49,7 @@ pub(crate) struct Updates {
     pub(crate) reverse: bool,
 }
 
-/// A fully qualified name in canonical wire format, on the stack.
+/// A name in canonical wire format, on the stack.
 #[derive(Clone)]
 pub(crate) struct WireName {
     octets: [u8; NAME_LEN_MAX],
@@ -194,6 +194,13 @@ impl<'a> Naming<'a> {
         Some(name)
     }
 
+    /// Returns the reserved host name as a partial name, which has no root label.
+    pub(crate) fn partial_given_name(&self) -> Option<WireName> {
+        let mut name = WireName::empty(self.domain);
+        name.text(self.given?.as_bytes())?;
+        (name.len > 0).then_some(name)
+    }
+
     /// Returns the name that the client has sent, which may be empty, and whether it has its domain.
     /// `None` if it is malformed.
     fn own_name(&self, is_forward: bool) -> Option<(WireName, bool)> {
@@ -261,7 +268,7 @@ impl WireName {
         self.root()
     }
 
-    /// Returns the name with its root.
+    /// Returns the name, with its root if it is fully qualified.
     pub(crate) fn octets(&self) -> &[u8] {
         &self.octets[..self.len]
     }

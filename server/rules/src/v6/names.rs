@@ -42,7 +42,7 @@ pub(super) fn write(writer: &mut Writer<'_>, plan: &ReplyPlan<'_>) {
     // S and N report what this server will do, and O that S differs from the request.
     let (updated, name) = match naming.updates() {
         Some(updates) => (if updates.forward { ClientFqdn::S } else { 0 }, Some(updates.name)),
-        None => (ClientFqdn::N, naming.name(false)),
+        None => (ClientFqdn::N, naming.name(false).or_else(|| naming.partial_given_name())),
     };
     let overridden = if (asked.flags ^ updated) & ClientFqdn::S == 0 { 0 } else { ClientFqdn::O };
     let is_valid = asked.domain_name.len() <= u8::MAX.into() && asked.to_v4().labels().is_some();

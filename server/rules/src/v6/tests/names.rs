@@ -59,3 +59,15 @@ fn the_mac_address_in_a_duid_pairs_records_unless_an_observation_contradicts_it(
         assert!(!is_paired(with_dns(), &desk(1), is_ipv6_first), "format 7 keeps its rule");
     }
 }
+
+// proves
+#[test]
+fn a_reserved_host_name_is_sent_with_or_without_a_suffix() {
+    for (mut fixture, expected) in
+        [(Fixture6::new(), &b"\x06\x07printer"[..]), (with_dns(), b"\x01\x07printer\x03lan\0")]
+    {
+        let host = Host::new("printer", [ReservationKey::Duid(duid(1).into())]);
+        fixture.put(Host { host_name: Some("printer".into()), ..host });
+        assert_eq!(fixture.reply(&desk(1).then(Type::REQUEST, &[])).option(39), Some(expected));
+    }
+}
