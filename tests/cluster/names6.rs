@@ -175,3 +175,29 @@ fn a_name_changes_hands_in_both_families_together() -> Result<()> {
     site.wait_for_pointer(&second6, "")?;
     site.wait_for("nas", Some(&site.named4(3, "other")?), Some(&host6))
 }
+
+#[test]
+#[ignore = "test-system: needs Knot DNS"]
+fn a_takeover_removes_the_previous_owner_in_both_families() -> Result<()> {
+    let site = Site::start()?;
+    let zone = "name = \"example.net\"";
+    let network = names::network(site.knot.port, SECRET);
+    let network = network.replace(zone, &format!("{zone}\ntake_over = 'unowned'"));
+    site.cluster.apply(&format!("{network}{NETWORK6}"))?;
+    site.knot.update(&[
+        "add one 60 A 192.0.2.7",
+        "add one 60 AAAA 2001:db8::7",
+        "add two 60 A 192.0.2.8",
+        "add two 60 AAAA 2001:db8::8",
+    ])?;
+    let (one4, two6) = (site.named4(1, "one")?, site.named6(&Client6::new(2), "two")?);
+    site.wait_for("one", Some(&one4), None)?;
+    site.wait_for("two", None, Some(&two6))?;
+
+    // A machine that takes its own name back keeps its other record.
+    let one6 = site.named6(&Client6::new(1), "one")?;
+    site.wait_for("one", Some(&one4), Some(&one6))?;
+    site.knot.update(&["update delete one DHCID"])?;
+    site.run("dns sync")?;
+    site.wait_for("one", Some(&one4), Some(&one6))
+}

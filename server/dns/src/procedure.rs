@@ -19,6 +19,8 @@ pub(crate) struct Subject<'a> {
     pub(crate) client: &'a ClientKey,
     /// Addresses of other clients in the other family. They go if the name is replaced.
     pub(crate) displaced: &'a [IpAddr],
+    /// The same machine has a lease in the other family, which maintains that family's record.
+    pub(crate) has_twin: bool,
 }
 
 /// One UPDATE request.
@@ -89,9 +91,14 @@ impl UpdateRequest<'_> {
         }
     }
 
+    /// True for the requests that only a zone's `take_over` permits.
+    fn is_takeover(self) -> bool {
+        matches!(self, Self::TakeMarked(_) | Self::TakeUnowned | Self::TakeAny)
+    }
+
     /// Returns the request about these names of an address, for a server of this zone.
     pub(crate) fn update(self, zone: &DnsZone, subject: Subject<'_>) -> Update {
-        let Subject { records, address, client, displaced } = subject;
+        let Subject { records, address, client, displaced, has_twin } = subject;
         let (name, ttl) = (&records.name[..], records.ttl_seconds);
         let a = || address_record(address);
         let owned = || (RecordType::Dhcid, dhcid(client, name).to_vec());
@@ -103,6 +110,11 @@ impl UpdateRequest<'_> {
             let others = [RecordType::Cname, RecordType::Ns].map(Prerequisite::HasNo);
             others.into_iter().chain(prerequisite).for_each(|it| update.requires(name, it));
             update.changes(name, ZoneChange::RemoveAll(a().0));
+            // The ledger does not know the previous owner's address in the other family.
+            if self.is_takeover() && !has_twin {
+                let other = if address.is_ipv4() { RecordType::Aaaa } else { RecordType::A };
+                update.changes(name, ZoneChange::RemoveAll(other));
+            }
             for other in displaced {
                 update.changes(name, ZoneChange::Remove(address_record(*other)));
             }

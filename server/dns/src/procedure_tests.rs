@@ -70,7 +70,7 @@ fn every_request_asks_for_this_under_these_conditions() {
         let mut expected = Update::new(b"\x01z\0");
         required.into_iter().for_each(|prerequisite| expected.requires(owner, prerequisite));
         changed.into_iter().for_each(|change| expected.changes(owner, change));
-        let subject = Subject { records, address, client, displaced: &[] };
+        let subject = Subject { records, address, client, displaced: &[], has_twin: false };
         assert_eq!(request.update(&zone, subject), expected, "{request:?}");
     };
     check(

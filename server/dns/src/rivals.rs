@@ -25,6 +25,8 @@ pub(crate) struct Rivals {
     pub(crate) ipv6_owners: Vec<ClientKey>,
     /// The addresses that other machines may have at the name in the other family.
     pub(crate) displaced: Vec<IpAddr>,
+    /// The same machine has the name in the other family, or is about to get it.
+    pub(crate) has_twin: bool,
 }
 
 impl Rivals {
@@ -44,7 +46,9 @@ impl Rivals {
                 continue;
             };
             let is_of_other_family = names.ipv6.is_some() != own.ipv6.is_some();
-            if is_of_other_family && own.ipv6.is_none() && is_one_machine(own, names) {
+            let is_twin = is_of_other_family && is_one_machine(own, names);
+            rivals.has_twin |= is_twin;
+            if is_twin && own.ipv6.is_none() {
                 rivals.ipv6_owners.extend(owners(names));
             } else if names.client != own.client && !is_one_machine(own, names) {
                 rivals.displaced.extend(is_of_other_family.then(|| names.ip(other.address)));

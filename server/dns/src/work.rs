@@ -126,13 +126,23 @@ impl<F: Fence> Doing<'_, F> {
     }
 
     fn subject<'n>(&self, names: &'n ClientDnsNames, client: &'n ClientKey) -> Subject<'n> {
-        Subject { records: &names.records, address: names.ip(self.key), client, displaced: &[] }
+        Subject {
+            records: &names.records,
+            address: names.ip(self.key),
+            client,
+            displaced: &[],
+            has_twin: false,
+        }
     }
 
     /// Adds records. Returns false if a zone is missing.
     async fn add(&self, requested: &ClientDnsNames, rivals: &Rivals) -> Result<bool, Trouble> {
         let (mut complete, owners) = (true, owners(requested));
-        let names = Subject { displaced: &rivals.displaced, ..self.subject(requested, &owners[0]) };
+        let names = Subject {
+            displaced: &rivals.displaced,
+            has_twin: rivals.has_twin,
+            ..self.subject(requested, &owners[0])
+        };
         if rivals.is_of_member {
             return Err(Trouble::Taken);
         }
