@@ -88,6 +88,10 @@ pub struct ConfigEffect {
     /// leases must expire first.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub prefixes_wait_seconds: Option<u32>,
+    /// Present if the change starts or stops merging the vendor sub-options of options 17 and 125
+    /// across levels. The text describes the change and lists the sub-options.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub vendor_options: Option<String>,
 }
 
 /// The effect of a configuration change on the leases in one pool.

@@ -42,8 +42,11 @@ pub use network::option_names::{OptionName, option_names};
 pub use network::v6::option_names::option_names6;
 pub use network::v6::reservations::obstacle as reservation_obstacle6;
 pub use network::validate::unassignable_reservation;
+pub use network::vendor_options::{VendorSubOptions, vendor_options_change};
 pub use network::vpns::{UnknownVpn, number_of_vpn, vpn_address, vpn_of_number, vpn_text};
-pub use network::{RefusedReservations, network, network_with_warnings, reservation_problems};
+pub use network::{
+    RefusedReservations, network, network_with_default, network_with_warnings, reservation_problems,
+};
 pub use oidc::{OidcConfig, OidcGroup, is_protected_url};
 pub use ops_config_file::limits::PROBLEMS_LEN_MAX;
 pub use ops_config_file::{InvalidFile, Problem, shortened};

@@ -32,6 +32,7 @@ mod pair_query;
 pub mod reader;
 mod v4;
 pub mod v6;
+mod vendor_options;
 
 pub use error::{DecodeError, DecodeReason, FrameError, NotWritten, TextError};
 pub use framing::{Framer, Framing};
@@ -62,3 +63,4 @@ pub use v4::options::{OptionList, OptionSet, PART_LEN_MAX};
 pub use v4::relaying;
 pub use v4::writer;
 pub use v4::writer::{MessageWriter, Written};
+pub use vendor_options::VendorOption;

@@ -64,7 +64,7 @@ fields! {
             11 leasequery, 12 packet_rules, 13 vendor_classes, 14 classes, 15 dns,
             16 history_keep_seconds, 17 hooks;
         since 7: 18 waits_after_restart, 19 ipv6;
-        since 8: 20 single_server_relays;
+        since 8: 20 single_server_relays, 21 merges_vendor_options;
     }
     Settings6 {
         since 7: 1 options, 2 subnets, 3 prefix_pools, 4 server_duid, 5 former_server_duids,
@@ -81,7 +81,7 @@ fields! {
     PoolRules6 { since 7: 1 classes, 2 options, 3 lifetimes, 4 conditionals; }
     Conditional6 { since 7: 1 condition, 2 options, 3 lifetimes; }
     Reservation6 { since 7: 1 key, 2 address, 3 prefix, 4 host_name, 5 options; }
-    OptionValue6 { since 7: 1 code, 2 data, 3 sending; }
+    OptionValue6 { since 7: 1 code, 2 data, 3 sending; since 8: 4 merges; }
     Lifetimes { since 7: 1 preferred_seconds, 2 valid_seconds, 3 renew, 4 rebind; }
     LifetimeOverrides { since 7: 1 preferred_seconds, 2 valid_seconds; }
     ClientRules6 {
@@ -110,7 +110,7 @@ fields! {
     }
     Conditional { since 7: 1 condition, 2 options, 3 boot, 4 lease; }
     Reservation { since 6: 1 key, 2 address, 3 host_name, 4 options, 5 boot, 6 condition; }
-    OptionValue { since 6: 1 code, 2 data, 3 sending; }
+    OptionValue { since 6: 1 code, 2 data, 3 sending; since 8: 4 merges; }
     LeaseTimes {
         since 6: 1 default_seconds, 2 min_seconds, 3 max_seconds, 4 renew, 5 rebind;
         since 7: 6 fits_default;

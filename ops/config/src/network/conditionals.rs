@@ -75,10 +75,17 @@ pub(super) fn beside(outer: &[Conditional], inner: &Unconditional<'_>) -> Vec<Co
             let Some(own) = inner.options.iter().find(|own| own.code == option.code) else {
                 return true;
             };
+            if own.merges {
+                return true;
+            }
             // `always` holds whichever level has the value.
-            option.data = own.data.clone();
+            *option = OptionValue { sending: option.sending, ..own.clone() };
             option.sending == Sending::Always && own.sending == Sending::Usual
         });
+        // Conditional values are looked up first, so the inner sub-options must precede them here.
+        let overlaps = |own: &OptionValue| when.options.iter().any(|it| it.code == own.code);
+        let merging = inner.options.iter().filter(|own| own.merges && overlaps(own));
+        when.options = options::within(merging.cloned().collect(), &when.options);
         when.boot = when.boot.with_fields_of(&Boot::default(), inner.boot);
         let (times, own) = (&mut when.lease, inner.lease);
         times.default_seconds.take_if(|_| own.default_seconds.is_some());

@@ -51,19 +51,28 @@ pub(crate) struct Definition {
 pub(crate) struct Definitions {
     ipv4: Vec<Definition>,
     pub(crate) ipv6: Definitions6,
+    /// True if tables of vendor sub-options merge across levels.
+    pub(super) merges_vendor_options: bool,
 }
 
 impl Definitions {
     /// Reads the list. A definition that conflicts with another one, or with an option that the
     /// codec knows, is reported and left out.
     pub(crate) fn read(root: &mut Section<'_>) -> Definitions {
-        let mut definitions = Definitions { ipv4: Vec::new(), ipv6: Definitions6::read(root) };
+        let mut definitions =
+            Definitions { ipv6: Definitions6::read(root), ..Definitions::default() };
         for item in root.take("option_definition").map(|item| item.items()).unwrap_or_default() {
             if let Some(definition) = read(&item).filter(|new| definitions.admits(new, &item)) {
                 definitions.ipv4.push(definition);
             }
         }
         definitions
+    }
+
+    /// Sets whether the vendor options that are read with these definitions merge across levels.
+    pub(super) fn merging(mut self, merges: bool) -> Definitions {
+        (self.merges_vendor_options, self.ipv6.merges_vendor_options) = (merges, merges);
+        self
     }
 
     /// Returns the definitions that are not of sub-options.

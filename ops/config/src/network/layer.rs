@@ -82,7 +82,7 @@ impl<'a> Layer<'a> {
             vpn: Vpn::GLOBAL,
             vpns,
             allocation: None,
-            definitions: Rc::new(Definitions::read(root)),
+            definitions: Rc::new(Definitions::read(root).merging(settings.merges_vendor_options)),
             class_names: Rc::default(),
             class_families: Rc::default(),
             ipv6: Rc::new(Layer6::of_cluster(root, &mut settings.ipv6)),

@@ -23,6 +23,7 @@ mod pools;
 mod span;
 pub(crate) mod v6;
 pub(crate) mod validate;
+pub(crate) mod vendor_options;
 pub(crate) mod vpns;
 
 use super::expression::Names;
@@ -41,6 +42,7 @@ use replication_ledger::{
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::rc::Rc;
+use vendor_options::VendorSubOptions;
 
 /// A subnet with the positions of values that may conflict with other parts of the file.
 pub(super) struct SubnetDraft<'a> {
@@ -101,11 +103,24 @@ pub fn network_with_warnings(
     file: &str,
     text: &str,
 ) -> Result<(Settings, Vec<Problem>), InvalidFile> {
+    network_with_default(file, text, VendorSubOptions::Merge)
+}
+
+/// Does the same as [`network_with_warnings`], with this default of `cluster.vendor_sub_options`.
+///
+/// # Errors
+/// Those of [`network`].
+pub fn network_with_default(
+    file: &str,
+    text: &str,
+    default: VendorSubOptions,
+) -> Result<(Settings, Vec<Problem>), InvalidFile> {
     let none = RefusedReservations::default();
-    ops_config_file::check_beginning(file, text, |root| drop(read(root, &none)))?;
+    ops_config_file::check_beginning(file, text, |root| drop(read(root, &none, default)))?;
     let problems = Problems::new(text);
     let table = parse(text, &problems);
-    let settings = table.as_ref().map(|table| read(Section::root(table, &problems), &none));
+    let settings =
+        table.as_ref().map(|table| read(Section::root(table, &problems), &none, default));
     drop(table);
     problems.conclude(file, settings)
 }
@@ -123,7 +138,9 @@ pub struct RefusedReservations {
 pub fn reservation_problems(text: &str, reasons: &RefusedReservations) -> Vec<Problem> {
     let problems = Problems::new(text);
     let table = parse(text, &problems);
-    let read = table.as_ref().map(|table| read(Section::root(table, &problems), reasons));
+    let read = table
+        .as_ref()
+        .map(|table| read(Section::root(table, &problems), reasons, VendorSubOptions::Merge));
     drop(table);
     let invalid = problems.conclude("", read).err();
     let mut found = invalid.map(|invalid| invalid.problems).unwrap_or_default();
@@ -137,8 +154,13 @@ pub fn reservation_problems(text: &str, reasons: &RefusedReservations) -> Vec<Pr
     found
 }
 
-fn read(mut root: Section<'_>, refused: &RefusedReservations) -> Settings {
-    let mut settings = Settings::default();
+fn read(
+    mut root: Section<'_>,
+    refused: &RefusedReservations,
+    default: VendorSubOptions,
+) -> Settings {
+    let merges_vendor_options = default == VendorSubOptions::Merge;
+    let mut settings = Settings { merges_vendor_options, ..Settings::default() };
     if let Some(cluster) = root.section("cluster") {
         read_cluster(cluster, &mut settings);
     }
@@ -185,6 +207,8 @@ fn read(mut root: Section<'_>, refused: &RefusedReservations) -> Settings {
     // deleted from its zone.
     cluster.vpns.check_used(&settings);
     settings.dns = root.section("dns").map(|section| Box::new(dns::read(section, &cluster.vpns)));
+    // A file without vendor options has the same settings in every data format.
+    settings.merges_vendor_options &= vendor_options::are_configured(&settings);
     root.finish();
     settings
 }
@@ -230,6 +254,10 @@ fn read_cluster(mut cluster: Section<'_>, settings: &mut Settings) {
     }
     if let Some(item) = cluster.take("single_server_relays") {
         settings.single_server_relays = item.parse_each(network_of_any_family);
+    }
+    let merges = |text: &str| value::choice(text, &[("merge", true), ("replace", false)]);
+    if let Some(merges) = cluster.take("vendor_sub_options").and_then(|item| item.parse(merges)) {
+        settings.merges_vendor_options = merges;
     }
     cluster.finish();
 }

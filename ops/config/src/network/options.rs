@@ -87,10 +87,11 @@ fn sub_options(section: &Section<'_>, space: Space, definitions: &Definitions) -
         .collect()
 }
 
-/// Returns these options, and those of `outer` with other codes. All lists are sorted by code.
+/// Returns these options, and those of `outer` that they do not replace.
+/// All lists are sorted by code.
 pub(super) fn within(mut own: Vec<OptionValue>, outer: &[OptionValue]) -> Vec<OptionValue> {
     let mut inherited = outer.to_vec();
-    inherited.retain(|option| own.iter().all(|given| given.code != option.code));
+    inherited.retain(|option| own.iter().all(|given| given.code != option.code || given.merges));
     own.append(&mut inherited);
     own.sort_by_key(|option| option.code);
     own
@@ -206,7 +207,8 @@ fn by_name(name: &str, item: &ConfigValue<'_>, definitions: &Definitions) -> Opt
         item.fail("must not be empty");
         return None;
     }
-    Some(OptionValue::new(code.0, data))
+    let merges = code == ENTERPRISES && definitions.merges_vendor_options;
+    Some(OptionValue { merges, ..OptionValue::new(code.0, data) })
 }
 
 fn by_code(

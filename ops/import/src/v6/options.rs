@@ -126,8 +126,8 @@ impl Options6 {
         Options6(outer.0.clone().into_iter().chain(self.0.clone()).collect())
     }
 
-    /// Adds the outer sub-options of option 17 if this level has some. Here the whole option is
-    /// replaced, and in the old servers each sub-option.
+    /// Adds the outer sub-options of option 17 if this level has some. The old servers merge
+    /// them, and the result must not depend on `cluster.vendor_sub_options` or the data format.
     pub(super) fn complete_vendors(&mut self, outer: &Options6) {
         if self.0.keys().any(|(enterprise, _)| enterprise.is_some()) {
             for (key, value) in outer.0.range((Some(0), 0)..) {

@@ -158,19 +158,19 @@ pub(crate) fn run(command: Command) -> Result<()> {
             );
         }
         Command::Diff(arguments) => {
-            let (text, _) = checked(&arguments.files)?;
+            let (text, settings) = checked(&arguments.files)?;
             let api = AdminClient::new(&arguments.target)?;
             let running: Config = api.get(CONFIG_PATH)?;
             let difference = difference(&running, &text);
             print!("{difference}");
-            if running.source.contains("subnet6") {
-                warn_of_effect6(&api, &text);
-            }
+            let needs_preview =
+                running.source.contains("subnet6") || settings.merges_vendor_options;
+            let changes_options = needs_preview && warn_of_hidden_effect(&api, &text);
             let (_, text) = ops_config::split_heading(&text);
             if ops_config::without_secrets(text) != text {
                 eprintln!("note: secrets are not compared with those in the active configuration");
             }
-            return arguments.exit_code.conclude(!difference.is_empty());
+            return arguments.exit_code.conclude(!difference.is_empty() || changes_options);
         }
         Command::Apply(arguments) => apply(&arguments)?,
         Command::Show(arguments) => {
@@ -206,15 +206,24 @@ fn summary6(settings: &Settings6) -> String {
     )
 }
 
-/// One changed digit of a delegated length ends all leases of a pool, which no diff shows.
-fn warn_of_effect6(api: &AdminClient, text: &str) {
+/// Prints what no diff shows: one changed digit of a delegated length ends all leases of a pool, and
+/// an unchanged file can start to merge vendor sub-options. Returns true in the second case.
+fn warn_of_hidden_effect(api: &AdminClient, text: &str) -> bool {
     match api.put_toml(&format!("{CONFIG_PATH}?dry_run=true"), text) {
         Ok(ConfigOutcome { effect, .. }) => {
-            if !effect.pools6.is_empty() || effect.prefixes_wait_seconds.is_some() {
+            let changes_options = effect.vendor_options.is_some();
+            if changes_options
+                || !effect.pools6.is_empty()
+                || effect.prefixes_wait_seconds.is_some()
+            {
                 eprintln!("{}", describe_effect(&effect));
             }
+            changes_options
         }
-        Err(error) => eprintln!("cannot determine how the change would affect leases: {error:#}"),
+        Err(error) => {
+            eprintln!("cannot determine how the change would affect clients: {error:#}");
+            false
+        }
     }
 }
 
@@ -274,7 +283,10 @@ fn apply(arguments: &ApplyArguments) -> Result<()> {
         }
     };
     let api = api.replacing(replaces);
-    let effect = match is_same {
+    // Even an unchanged file can start to merge vendor sub-options.
+    let may_change_options =
+        arguments.check && settings.merges_vendor_options && replaces == running.tag;
+    let effect = match is_same && !may_change_options {
         true => ConfigEffect::default(),
         false => {
             let path = &format!("{CONFIG_PATH}?dry_run=true");
@@ -283,7 +295,7 @@ fn apply(arguments: &ApplyArguments) -> Result<()> {
     };
     if arguments.check {
         println!("{}", describe_effect(&effect));
-        return arguments.exit_code.conclude(!is_same);
+        return arguments.exit_code.conclude(!is_same || effect.vendor_options.is_some());
     }
     confirm_effect(&effect, arguments.change.yes)?;
     let path = format!("{CONFIG_PATH}?message={}", escape(&arguments.change.message));
@@ -294,6 +306,9 @@ fn apply(arguments: &ApplyArguments) -> Result<()> {
         applied::remember(&made.tag, &arguments.files);
     }
     println!("{files}: applied as revision {}", outcome.revision);
+    if let Some(change) = &outcome.effect.vendor_options {
+        eprintln!("note: {change}");
+    }
     let is_changed = outcome.revision != running.entry.revision;
     if !is_changed {
         eprintln!("{files}: unchanged");
@@ -340,6 +355,7 @@ pub(super) fn describe_effect(effect: &ConfigEffect) -> String {
         pools,
         pools6,
         prefixes_wait_seconds,
+        vendor_options,
     } = effect;
     let mut text = match leases_ended + leases_not_renewed {
         0 => "No active leases are affected.".to_owned(),
@@ -371,6 +387,7 @@ pub(super) fn describe_effect(effect: &ConfigEffect) -> String {
             ops_config::value::display_duration((*seconds).into())
         ));
     }
+    text.extend(vendor_options.iter().flat_map(|change| ["\n", change]));
     text
 }
 

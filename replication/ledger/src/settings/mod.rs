@@ -125,6 +125,9 @@ pub struct OptionValue {
     pub data: Octets,
     /// The replies that carry the option.
     pub sending: Sending,
+    /// True for a table of vendor sub-options that merges with the tables of other levels. In a
+    /// list, the values that it inherits from may follow it. Never set in a host.
+    pub merges: bool,
 }
 
 /// The replies that carry a configured option.
@@ -142,7 +145,7 @@ pub enum Sending {
 impl OptionValue {
     /// An option that is sent as usual.
     pub fn new(code: u8, data: impl Into<Octets>) -> OptionValue {
-        OptionValue { code, data: data.into(), sending: Sending::Usual }
+        OptionValue { code, data: data.into(), sending: Sending::Usual, merges: false }
     }
 }
 
@@ -251,6 +254,8 @@ pub struct Settings {
     pub waits_after_restart: bool,
     /// Relay agents and links that reach only one server by design. IPv4 networks are mapped into IPv6.
     pub single_server_relays: Vec<crate::Prefix6>,
+    /// True if vendor options are configured, and their sub-options merge across levels.
+    pub merges_vendor_options: bool,
     /// Options for all clients.
     pub options: Vec<OptionValue>,
     /// The subnets, sorted by the number of their VPN and by prefix. Those of one VPN are disjoint.
@@ -298,6 +303,7 @@ impl Default for Settings {
             auto_partner_down: None,
             waits_after_restart: false,
             single_server_relays: Vec::new(),
+            merges_vendor_options: false,
             options: Vec::new(),
             subnets: Vec::new(),
             leasequery: LeasequerySettings::default(),

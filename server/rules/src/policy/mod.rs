@@ -6,3 +6,4 @@ pub(crate) mod granted_times;
 pub(crate) mod hosts;
 pub(crate) mod names;
 pub(crate) mod parameters;
+pub(crate) mod vendor_options;

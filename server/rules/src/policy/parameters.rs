@@ -3,13 +3,14 @@
 
 use crate::policy::classes::ClassSet;
 use crate::policy::given_names::GivenNames;
+use crate::policy::vendor_options::{self, VendorValue};
 use crate::v4::reply::options::is_servers_own;
 use crate::v4::request::Request;
 use replication_ledger::{
     Boot, Class, Conditional, Host, LeaseTimeOverrides, LeaseTimes, OptionValue, PoolRules,
     Reservation, Reserved, Sending, Settings, Subnet, VendorClass,
 };
-use server_wire::{Message, MessageWriter, OptionCode, without_nul};
+use server_wire::{Message, MessageWriter, OptionCode, VendorOption, without_nul};
 use std::net::Ipv4Addr;
 
 /// The levels of the configuration for one client, nearest first: its reservation, its host, its
@@ -166,6 +167,13 @@ impl<'a> Parameters<'a> {
         if is_servers_own(code) {
             return;
         }
+        // If the merged value does not fit, the nearest one alone still may.
+        if code == OptionCode::VI_VENDOR_SPECIFIC
+            && self.settings.merges_vendor_options
+            && self.merged_vendor_option().is_some_and(|it| writer.option(code, &it).is_ok())
+        {
+            return;
+        }
         match self.nearest(code) {
             Some((_, Sending::Never)) => {}
             Some((value, _)) => _ = writer.option(code, value),
@@ -174,6 +182,16 @@ impl<'a> Parameters<'a> {
             }
             None => {}
         }
+    }
+
+    fn merged_vendor_option(&self) -> Option<Vec<u8>> {
+        let all = self.nearer_options().chain(&self.settings.options);
+        let values = all.filter(|it| it.code == OptionCode::VI_VENDOR_SPECIFIC.0).map(|option| {
+            let host = self.host.filter(|it| it.options.iter().any(|it| std::ptr::eq(it, option)));
+            let host_source = host.map(|host| &*host.options_source);
+            VendorValue { data: &option.data, merges: option.merges, host_source }
+        });
+        vendor_options::merged(VendorOption::V4, values)
     }
 
     /// Returns the options of all levels except that of the whole cluster, nearest first. A code

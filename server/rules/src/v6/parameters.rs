@@ -7,10 +7,13 @@ use super::http_boot::missing_vendor_class;
 use super::request::Request;
 use crate::allocation::contested::uncontested;
 use crate::context::DecisionContext;
+use crate::policy::vendor_options::{self, VendorValue};
 use replication_ledger::{
     ClientKey, Conditional6, LedgerView, LifetimeOverrides, Lifetimes, OptionValue6, Sending,
 };
+use server_wire::VendorOption;
 use server_wire::v6::OptionCode;
+use std::borrow::Cow;
 
 /// Returns the lifetimes that the client is told.
 // [AV-S6] Without a quorum, the limit bounds the valid lifetime, however long the committed one is.
@@ -57,7 +60,7 @@ pub(super) fn at_most(lifetimes: Lifetimes, seconds: u32) -> Lifetimes {
 pub(super) fn options<'c, 'm: 'c>(
     request: &Request<'m>,
     leases: impl Iterator<Item = &'c Choice<'m>> + Clone,
-) -> Vec<&'m OptionValue6> {
+) -> Vec<Cow<'m, OptionValue6>> {
     let (link, requested) = (request.link, request.message.requested());
     let subnet =
         leases.clone().min_by_key(|it| !it.prefix.is_address()).map_or(link.named, |it| it.subnet);
@@ -69,12 +72,18 @@ pub(super) fn options<'c, 'm: 'c>(
         .chain(pools.flat_map(|rules| of_some(&rules.conditionals).chain([&rules.options[..]])))
         .chain(of_some(&subnet.conditionals))
         .chain([&subnet.options[..], &link.settings.options[..]]);
-    let mut found: Vec<&OptionValue6> = Vec::new();
+    let mut found: Vec<Cow<'m, OptionValue6>> = Vec::new();
+    let mut merging_levels = Vec::new();
     for level in levels {
+        if request.settings.merges_vendor_options && level.iter().any(is_vendor_option) {
+            merging_levels.push(level);
+        }
         let nearer_len = found.len();
         for option in level {
-            if !found[..nearer_len].iter().any(|nearer| replaces(nearer, option)) {
-                found.push(option);
+            let (nearer, same_level) = found.split_at(nearer_len);
+            let inheriting = same_level.last().filter(|it| it.merges);
+            if !nearer.iter().chain(inheriting).any(|nearer| replaces(nearer, option)) {
+                found.push(Cow::Borrowed(option));
             }
         }
     }
@@ -84,13 +93,41 @@ pub(super) fn options<'c, 'm: 'c>(
         Sending::Always => true,
         Sending::Never => false,
     });
+    for option in found.iter_mut().filter(|it| is_vendor_option(it)) {
+        if let Some(data) = merged_vendor_option(request, option, &merging_levels) {
+            option.to_mut().data = data.into();
+        }
+    }
     found
+}
+
+fn is_vendor_option(option: &OptionValue6) -> bool {
+    OptionCode(option.code) == OptionCode::VENDOR_OPTS
+}
+
+/// Merges the values that these levels have for the enterprise of `nearest`.
+fn merged_vendor_option(
+    request: &Request<'_>,
+    nearest: &OptionValue6,
+    levels: &[&[OptionValue6]],
+) -> Option<Vec<u8>> {
+    let host = request.host.and_then(|host| host.ipv6.as_ref());
+    let values = levels.iter().flat_map(|&level| {
+        let host = host.filter(|host| std::ptr::eq(&host.options[..], level));
+        let host_source = host.map(|host| &*host.options_source);
+        let of_enterprise = level.iter().filter(|it| replaces(nearest, it));
+        // A shared network's `send = "never"` is sorted before the values of its subnet.
+        let never = level.iter().filter(|it| is_vendor_option(it) && it.sending == Sending::Never);
+        let options = of_enterprise.chain(never);
+        options.map(move |it| VendorValue { data: &it.data, merges: it.merges, host_source })
+    });
+    vendor_options::merged(VendorOption::V6, values)
 }
 
 // [V-43] Vendor-specific Information is replaced for each enterprise number. Every other
 // option comes from one level.
 fn replaces(nearer: &OptionValue6, other: &OptionValue6) -> bool {
-    let is_of_another_vendor = OptionCode(nearer.code) == OptionCode::VENDOR_OPTS
+    let is_of_another_vendor = is_vendor_option(nearer)
         && nearer.sending != Sending::Never
         && nearer.data.first_chunk::<4>() != other.data.first_chunk();
     nearer.code == other.code && !is_of_another_vendor

@@ -223,7 +223,8 @@ impl<'m> ReplyPlan<'m> {
         let default_refresh = REFRESH_SECONDS.to_be_bytes();
         let mut refresh = message.requests(refresh_code).then_some(&default_refresh[..]);
         super::names::write(writer, self);
-        for option in parameters::options(&self.request, self.grants().map(|it| &it.choice)) {
+        let options = parameters::options(&self.request, self.grants().map(|it| &it.choice));
+        for option in &options {
             match OptionCode(option.code) {
                 _ if writer.position() + option.data.len() > REPLY6_LEN_MAX => {}
                 code if code == refresh_code => refresh = Some(&option.data),

@@ -28,7 +28,7 @@ pub(super) fn beside(
 ) -> Vec<Conditional6> {
     let mut left = outer.to_vec();
     left.retain_mut(|when| {
-        when.options.retain(|option| !options::replace(options, option));
+        when.options = options::beside(&when.options, options);
         when.lifetimes.valid_seconds.take_if(|_| lifetimes.valid_seconds.is_some());
         when.lifetimes.preferred_seconds.take_if(|_| lifetimes.preferred_seconds.is_some());
         !when.options.is_empty() || when.lifetimes != LifetimeOverrides::default()

@@ -27,7 +27,11 @@ const FORMATS: &[(&str, Format)] = &[
 
 /// The code and format of each name. Sub-options of option 17 have an enterprise number.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Definitions6(BTreeMap<(Option<u32>, String), (OptionCode, Format)>);
+pub(crate) struct Definitions6 {
+    by_name: BTreeMap<(Option<u32>, String), (OptionCode, Format)>,
+    /// True if tables of vendor sub-options merge across levels.
+    pub(in crate::network) merges_vendor_options: bool,
+}
 
 impl Definitions6 {
     pub(crate) fn read(root: &mut Section<'_>) -> Definitions6 {
@@ -46,19 +50,20 @@ impl Definitions6 {
 
     /// Returns the options that the file defines, without vendor sub-options.
     pub(super) fn options(&self) -> impl Iterator<Item = (&str, OptionCode, Format)> {
-        let options = self.0.iter().filter(|((enterprise, _), _)| enterprise.is_none());
+        let options = self.by_name.iter().filter(|((enterprise, _), _)| enterprise.is_none());
         options.map(|((_, name), (code, format))| (name.as_str(), *code, *format))
     }
 
     pub(super) fn own(&self, enterprise: Option<u32>, name: &str) -> Option<(OptionCode, Format)> {
-        self.0.get(&(enterprise, name.to_owned())).copied()
+        self.by_name.get(&(enterprise, name.to_owned())).copied()
     }
 
     /// Returns the format of an option or sub-option that is written by its number.
     pub(super) fn format_of(&self, enterprise: Option<u32>, code: OptionCode) -> Option<Format> {
         let standard = code.definition().filter(|_| enterprise.is_none());
-        let own =
-            || self.0.iter().find(|((of, _), (known, _))| (*of, *known) == (enterprise, code));
+        let own = || {
+            self.by_name.iter().find(|((of, _), (known, _))| (*of, *known) == (enterprise, code))
+        };
         standard.map(|known| known.format).or_else(|| own().map(|(_, (_, format))| *format))
     }
 
@@ -80,7 +85,7 @@ impl Definitions6 {
             ));
         } else if enterprise.is_none() && OptionCode::by_name(&name).is_some() {
             item.fail(format!("another option is already named {name}; choose a different name"));
-        } else if self.0.insert((enterprise, name.clone()), (code, format)).is_some() {
+        } else if self.by_name.insert((enterprise, name.clone()), (code, format)).is_some() {
             item.fail(format!("{name} is already defined; remove one of the definitions"));
         }
         Some(())

@@ -11,7 +11,10 @@ use server_wire::v6::{Format, OptionCode};
 use std::collections::BTreeMap;
 
 /// The values of one key. Only option 17 has several: one for each enterprise.
-type Values = Vec<Vec<u8>>;
+enum Values {
+    Single(Vec<u8>),
+    Enterprises(Vec<Vec<u8>>),
+}
 
 /// Reads a table of options. Wrong ones are reported and left out. The result is sorted by code.
 pub(crate) fn read(section: Option<Section<'_>>, known: &Definitions6) -> Vec<OptionValue6> {
@@ -23,6 +26,10 @@ pub(crate) fn read(section: Option<Section<'_>>, known: &Definitions6) -> Vec<Op
             false => by_name(name, &item, known),
         };
         let Some((code, values, sending)) = read else { continue };
+        let (values, merges) = match values {
+            Values::Single(data) => (vec![data], false),
+            Values::Enterprises(tables) => (tables, known.merges_vendor_options),
+        };
         for data in values {
             if data.len() > OPTION6_LEN_MAX {
                 item.fail(format!(
@@ -30,7 +37,7 @@ pub(crate) fn read(section: Option<Section<'_>>, known: &Definitions6) -> Vec<Op
                     data.len()
                 ));
             }
-            let option = OptionValue6 { sending, ..OptionValue6::new(code.0, data) };
+            let option = OptionValue6 { sending, merges, ..OptionValue6::new(code.0, data) };
             // [V-43] Each enterprise has at most one option 17.
             if let Some(first) = places.insert(identity(&option), item.path.clone()) {
                 item.fail(format!("option {} is already set by {first}", code.0));
@@ -49,9 +56,17 @@ pub(super) fn within(mut own: Vec<OptionValue6>, outer: &[OptionValue6]) -> Vec<
     own
 }
 
+/// Returns what remains of an outer level's conditional options inside a level with `own`.
+/// Conditional values are looked up first, so the inner sub-options must precede them here.
+pub(super) fn beside(conditional: &[OptionValue6], own: &[OptionValue6]) -> Vec<OptionValue6> {
+    let left = Vec::from_iter(conditional.iter().filter(|it| !replace(own, it)).cloned());
+    let merging = own.iter().filter(|own| left.iter().any(|it| identity(it) == identity(own)));
+    within(merging.cloned().collect(), &left)
+}
+
 /// True if one of these options replaces that of an outer level.
-pub(super) fn replace(own: &[OptionValue6], outer: &OptionValue6) -> bool {
-    own.iter().any(|it| [identity(outer), (outer.code, None)].contains(&identity(it)))
+fn replace(own: &[OptionValue6], outer: &OptionValue6) -> bool {
+    own.iter().any(|it| !it.merges && [identity(outer), (outer.code, None)].contains(&identity(it)))
 }
 
 /// Returns the code, and the enterprise number of an option 17.
@@ -116,7 +131,9 @@ fn in_long_form(
     section.finish();
     let code = number.as_ref().map_or(named.map(|(code, _)| code), definitions::code)?;
     refuse_set_by_server(code, item)?;
-    let Some((value, format)) = content else { return Some((code, vec![Vec::new()], sending)) };
+    let Some((value, format)) = content else {
+        return Some((code, Values::Single(Vec::new()), sending));
+    };
     let value = value?;
     let format = match (format, number) {
         (Some(format), _) => Some(format.parse(definitions::format)?),
@@ -137,13 +154,14 @@ fn encode(
     known: &Definitions6,
 ) -> Option<Values> {
     if format != Some(Format::VendorOptions) || !item.is_table() {
-        return Some(vec![encode_one(format, name, item)?]);
+        return Some(Values::Single(encode_one(format, name, item)?));
     }
     let enterprises = item.section()?.entries();
     if enterprises.is_empty() {
         item.fail("must not be empty");
     }
-    Some(enterprises.iter().filter_map(|(number, item)| enterprise(number, item, known)).collect())
+    let tables = enterprises.iter().filter_map(|(number, item)| enterprise(number, item, known));
+    Some(Values::Enterprises(tables.collect()))
 }
 
 /// Without a format, a value is text, or hexadecimal after "0x".

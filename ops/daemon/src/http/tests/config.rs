@@ -93,6 +93,20 @@ fn a_file_that_was_shown_keeps_its_secrets() {
 }
 
 #[test]
+fn a_preview_reports_that_vendor_sub_options_start_to_merge() {
+    let called = Called::configured();
+    let network = format!("{NETWORK}\n[options6]\nvendor-opts.4491.33 = 'basic.cm'\n");
+    let preview = || {
+        let (_, body) = called.put_config("?dry_run=true", None, &network);
+        serde_json::from_str::<ConfigOutcome>(&body).expect("an outcome").effect.vendor_options
+    };
+    called.configure(&format!("{network}[cluster]\nvendor_sub_options = 'replace'\n"), 2);
+    assert!(preview().is_some_and(|text| text.contains("enterprise 4491: sub-options 33")));
+    called.configure(&network, 3);
+    assert_eq!(preview(), None);
+}
+
+#[test]
 fn a_change_says_which_leases_end() {
     let called = Called::configured();
     called.member.bind(5);

@@ -38,12 +38,15 @@ pub struct OptionValue6 {
     pub data: Octets,
     /// The replies that carry the option. Usually those to clients that request it.
     pub sending: Sending,
+    /// True for a table of vendor sub-options that merges with the tables of other levels. In a
+    /// list, the values that it inherits from may follow it. Never set in a host.
+    pub merges: bool,
 }
 
 impl OptionValue6 {
     /// An option for clients that request it.
     pub fn new(code: u16, data: impl Into<Octets>) -> OptionValue6 {
-        OptionValue6 { code, data: data.into(), sending: Sending::Usual }
+        OptionValue6 { code, data: data.into(), sending: Sending::Usual, merges: false }
     }
 }
 

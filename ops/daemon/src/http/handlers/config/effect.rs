@@ -4,7 +4,7 @@ use super::effect6;
 use crate::running_member::RunningMember;
 use crate::usage::SCAN_LEN;
 use ops_api::config::{ConfigEffect, PoolEffect};
-use ops_config::vpn_text;
+use ops_config::{vendor_options_change, vpn_text};
 use replication_ledger::{
     AddressRange, Binding, BindingState, ConfigPreview, LedgerView, Prefix, Settings, Timestamp,
     VpnNumber, VpnRange,
@@ -47,6 +47,7 @@ pub(crate) fn effect(backend: &RunningMember, after: &Settings, now: Timestamp) 
         pools,
         pools6,
         prefixes_wait_seconds: effect6::wait_seconds(backend, preview.overlapped6, now),
+        vendor_options: backend.read(|view| vendor_options_change(&view.globals().settings, after)),
     }
 }
 

@@ -26,7 +26,7 @@ use clashes::check_reservations;
 use effect::effect;
 use ops_api::config::{CONFIG_PATH, Config, ConfigEffect, ConfigOutcome, ConfigRevisionEntry};
 use ops_api::tokens::Permission::{self, Admin, Read};
-use ops_config::Problem;
+use ops_config::{Problem, VendorSubOptions};
 use replication_ledger::{
     Command, ConfigChange, ConfigRevision, LedgerView, Octets, Outcome, Refusal,
 };
@@ -77,6 +77,7 @@ pub(crate) struct NewConfig {
     pub(crate) caller: String,
     /// The kind of the change, for the log.
     pub(crate) what: &'static str,
+    /// Set for an edit of single objects, and `None` for a whole configuration.
     pub(crate) side_effects: Option<SideEffects>,
 }
 
@@ -169,9 +170,15 @@ pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Changed, ApiErro
         true => ops_config::restore_hidden(&new.text, &readable_text(api, &before.source)?),
         false => new.text,
     };
-    let (read, text) = blocking(|| (ops_config::network_with_warnings(FILE, &text), text)).await;
+    let version = version_in_force(api).await;
+    let default = match new.side_effects {
+        Some(_) => api.backend.read(|view| VendorSubOptions::for_edit(view.globals())),
+        None => VendorSubOptions::for_apply(version),
+    };
+    let (read, text) =
+        blocking(move || (ops_config::network_with_default(FILE, &text, default), text)).await;
     let (mut settings, warnings) = read.map_err(ApiError::Invalid)?;
-    settings.fit_defaults_to(version_in_force(api).await);
+    settings.fit_defaults_to(version);
     check_reservations(api, &text, &settings)?;
     let side_effects = match &new.side_effects {
         Some(wanted) => wanted.check(api, &settings, new.dry_run).await?,

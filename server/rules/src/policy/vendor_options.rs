@@ -1,0 +1,37 @@
+//! Merges the vendor sub-options of options 17 and 125 across the levels of the configuration.
+
+use server_wire::VendorOption;
+
+/// The value of a vendor option at one level.
+pub(crate) struct VendorValue<'a> {
+    pub(crate) data: &'a [u8],
+    /// See [`replication_ledger::OptionValue::merges`].
+    pub(crate) merges: bool,
+    /// The `options_source` of the host, if this is a host's value.
+    pub(crate) host_source: Option<&'a str>,
+}
+
+impl VendorValue<'_> {
+    /// Hosts outlive configurations and data formats, so they store no flag. Their source is
+    /// compact JSON, in which a table has the enterprise number as its key.
+    fn is_table(&self) -> bool {
+        let of_host = self.host_source.zip(self.data.first_chunk());
+        of_host.map_or(self.merges, |(source, enterprise)| {
+            source.contains(&format!("\"{}\":{{", u32::from_be_bytes(*enterprise)))
+        })
+    }
+}
+
+/// Merges a client's values, the most specific one first. A raw value or `send = "never"` ends the
+/// inheritance. `None` if the first value is to be sent unchanged.
+// [H-37] [V-43] The client gets one value for each enterprise and sub-option.
+pub(crate) fn merged<'a>(
+    option: VendorOption,
+    values: impl Iterator<Item = VendorValue<'a>>,
+) -> Option<Vec<u8>> {
+    let mut tables = values.take_while(VendorValue::is_table).map(|value| value.data);
+    option.merge([tables.next()?, tables.next()?].into_iter().chain(tables))
+}
+
+#[cfg(test)]
+mod tests;
