@@ -35,6 +35,7 @@ DIFFERENCES = [
         {"relay: zero link-address", "relay: link-local link-address"},
     ),
     Difference("a message from a link that has no subnet", {"relay: unknown link"}),
+    Difference("a Renew or Rebind with only an IA_TA", {"IA_TA + no IA"}),
     Difference("more than 9 levels of relay encapsulation", {"12 relay agents"}),
     Difference("more than 8,192 octets", {"option of 9,000 octets", "relay: option of 9,000 octets"}),
     Difference("more than 1,000 octets of relay headers and identifiers", {"relay: Interface-Id of 1,100 octets"}),
