@@ -2,22 +2,23 @@
 //! has no subnet.
 
 use crate::error::GuardError;
+use crate::link_message::Link;
 use crate::netlink_message::{Acknowledgement, NetlinkMessage, NetlinkWriter};
 use crate::netlink_socket::NetlinkSocket;
 use crate::route_message::{self, HostOnLink};
 use crate::source::{InterfaceName, PacketSource, SourceChange};
+use crate::vlans::links;
 use netlink_sys::constants::NETLINK_ROUTE;
 use nix::errno::Errno;
-use nix::net::if_::{if_indextoname, if_nametoindex};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::net::Ipv4Addr;
 
-/// Each host may cause two errors, and all errors must fit into the receive buffer.
+/// Each host may cause three errors, and all errors must fit into the receive buffer.
 pub(crate) const HOSTS_PER_DATAGRAM: usize = 200;
 
 /// The interface, and the hardware address of the subscriber. `None` if the route must be removed.
-type WantedRoute = (InterfaceName, Option<[u8; 6]>);
+type WantedRoute = (Link, Option<[u8; 6]>);
 
 /// For each subscriber, a route to the interface and a permanent neighbour entry, so that the
 /// kernel sends no ARP requests. They stay when the process ends.
@@ -25,6 +26,8 @@ pub struct HostRoutes {
     socket: NetlinkSocket,
     /// False if only neighbour entries are added.
     adds_routes: bool,
+    /// The interfaces at the last [`HostRoutes::read`].
+    links: BTreeMap<InterfaceName, Link>,
 }
 
 impl HostRoutes {
@@ -33,7 +36,8 @@ impl HostRoutes {
     /// # Errors
     /// The system gives no socket.
     pub fn open() -> Result<HostRoutes, GuardError> {
-        Ok(HostRoutes { socket: NetlinkSocket::open(NETLINK_ROUTE)?, adds_routes: true })
+        let socket = NetlinkSocket::open(NETLINK_ROUTE)?;
+        Ok(HostRoutes { socket, adds_routes: true, links: by_name(&links()?) })
     }
 
     /// Does the same for interfaces with a subnet, whose subscribers need no route.
@@ -51,6 +55,8 @@ impl HostRoutes {
     /// # Errors
     /// See [`GuardError`].
     pub fn read(&mut self) -> Result<Vec<PacketSource>, GuardError> {
+        let links = links()?;
+        self.links = by_name(&links);
         let mut routes = BTreeSet::new();
         dump(&mut self.socket, &route_message::request_routes(), |message| {
             routes.extend(route_message::read_route(message));
@@ -59,16 +65,32 @@ impl HostRoutes {
         dump(&mut self.socket, &route_message::request_neighbours(), |message| {
             neighbours.extend(route_message::read_neighbour::<Ipv4Addr, 4>(message));
         })?;
-        let hosts: BTreeSet<_> = routes.iter().chain(neighbours.keys()).copied().collect();
-        let mut names = BTreeMap::new();
+        let routed = routes.iter().map(|(host, _)| host);
+        let hosts: BTreeSet<_> = routed.chain(neighbours.keys()).copied().collect();
         let source = |host: HostOnLink| {
-            let name = *names.entry(host.1).or_insert_with(|| interface_name(host.1));
-            let neighbour =
-                neighbours.get(&host).filter(|_| !self.adds_routes || routes.contains(&host));
-            let hardware = neighbour.copied().unwrap_or_default();
-            Some(PacketSource { address: host.0, interface: name?, hardware })
+            let link = links.get(&host.1)?;
+            let is_routed = !self.adds_routes || routes.contains(&(host, link.routing_table()));
+            let hardware = neighbours.get(&host).filter(|_| is_routed).copied().unwrap_or_default();
+            Some(PacketSource { address: host.0, interface: link.name, hardware })
         };
         Ok(hosts.into_iter().filter_map(source).collect())
+    }
+
+    /// Adds the missing subscribers and removes all others. Call it whenever an interface has
+    /// changed. Interfaces that do not exist are skipped.
+    ///
+    /// # Errors
+    /// The first of the changes that failed. All others were made.
+    pub fn load(&mut self, wanted: &[PacketSource]) -> Result<(), GuardError> {
+        let present = BTreeSet::from_iter(self.read()?);
+        let as_stored = |source: &PacketSource| match self.links.get(&source.interface)? {
+            Link { is_ethernet: true, .. } => Some(*source),
+            _ => Some(PacketSource { hardware: [0; 6], ..*source }),
+        };
+        let wanted: BTreeSet<_> = wanted.iter().filter_map(as_stored).collect();
+        let old: Vec<_> = present.difference(&wanted).copied().map(SourceChange::Remove).collect();
+        let new: Vec<_> = wanted.difference(&present).copied().map(SourceChange::Add).collect();
+        self.change(&old).and(self.change(&new))
     }
 
     /// Adds and removes routes. Adding replaces a route of the same address, and removing a missing
@@ -77,10 +99,6 @@ impl HostRoutes {
     /// # Errors
     /// The first of the changes that failed. All others were made.
     pub fn change(&mut self, changes: &[SourceChange]) -> Result<(), GuardError> {
-        let mut indexes = BTreeMap::new();
-        let mut index = |name: InterfaceName| {
-            *indexes.entry(name).or_insert_with(|| if_nametoindex(name.as_bytes()).ok())
-        };
         let mut wanted: BTreeMap<HostOnLink, WantedRoute> = BTreeMap::new();
         let mut result = Ok(());
         for change in changes {
@@ -88,8 +106,8 @@ impl HostRoutes {
                 SourceChange::Add(source) => (source, Some(source.hardware)),
                 SourceChange::Remove(source) => (source, None),
             };
-            if let Some(index) = index(source.interface) {
-                wanted.insert((source.address, index), (source.interface, hardware));
+            if let Some(link) = self.links.get(&source.interface) {
+                wanted.insert((source.address, link.index), (*link, hardware));
             } else if hardware.is_some() {
                 // Without the interface, there are no routes.
                 let missing = Acknowledgement { error: Errno::ENODEV as i32, ..Default::default() };
@@ -108,25 +126,26 @@ impl HostRoutes {
 
     fn send(&mut self, hosts: &[(HostOnLink, WantedRoute)]) -> Result<(), GuardError> {
         let mut writer = NetlinkWriter::default();
-        for (sequence, (host, (_, hardware))) in (0..).zip(hosts) {
-            match hardware {
-                Some(hardware) => {
-                    if self.adds_routes {
-                        route_message::add_route(&mut writer, sequence, *host);
-                    }
-                    route_message::add_neighbour(&mut writer, sequence, *host, *hardware);
-                }
-                None => route_message::remove(&mut writer, sequence, *host),
+        for (sequence, &((address, index), (link, hardware))) in (0..).zip(hosts) {
+            if hardware.is_none() {
+                route_message::remove_route(&mut writer, sequence, address, &link);
+            } else if self.adds_routes {
+                route_message::add_route(&mut writer, sequence, address, &link);
+            }
+            if link.is_ethernet {
+                route_message::set_neighbour(
+                    &mut writer,
+                    sequence,
+                    (&address.octets(), index),
+                    hardware,
+                );
             }
         }
         for answer in self.socket.request(&writer.finish())? {
-            let Some(((address, _), (interface, hardware))) = hosts.get(answer.sequence as usize)
-            else {
-                continue;
-            };
-            let is_gone = matches!(Errno::from_raw(answer.error), Errno::ESRCH | Errno::ENOENT);
-            if answer.error != 0 && !(hardware.is_none() && is_gone) {
-                return Err(failure(*address, *interface, answer));
+            if let Some(((address, _), (link, hardware))) = hosts.get(answer.sequence as usize)
+                && is_failure(&answer, hardware.is_some())
+            {
+                return Err(failure(*address, link.name, answer));
             }
         }
         Ok(())
@@ -146,8 +165,17 @@ pub(crate) fn dump(
     }
 }
 
-fn interface_name(index: u32) -> Option<InterfaceName> {
-    InterfaceName::from_kernel(if_indextoname(index).ok()?.as_bytes())
+pub(crate) fn by_name(links: &BTreeMap<u32, Link>) -> BTreeMap<InterfaceName, Link> {
+    links.values().map(|link| (link.name, *link)).collect()
+}
+
+/// False if the entry is as wanted, or if its interface is down or gone.
+pub(crate) fn is_failure(answer: &Acknowledgement, adds: bool) -> bool {
+    match Errno::from_raw(answer.error) {
+        Errno::ENETDOWN | Errno::ENODEV => false,
+        Errno::ESRCH | Errno::ENOENT => adds,
+        _ => answer.error != 0,
+    }
 }
 
 pub(crate) fn failure(

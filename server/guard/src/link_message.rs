@@ -1,6 +1,8 @@
 //! Messages about interfaces (`rtnetlink(7)`).
 
 use crate::netlink_message::{DUMP, NetlinkMessage, NetlinkWriter, attribute, field, text};
+use crate::route_message::TABLE_MAIN;
+use crate::rules::ETHERNET;
 use crate::source::InterfaceName;
 
 /// Types of messages (RTM_*).
@@ -33,6 +35,14 @@ pub(crate) struct Link {
     pub(crate) vlan: Option<(u32, [u8; 4])>,
     /// The routing table of its VRF.
     pub(crate) table: Option<u32>,
+    pub(crate) is_ethernet: bool,
+}
+
+impl Link {
+    /// Returns the table for routes to its hosts.
+    pub(crate) fn routing_table(&self) -> u32 {
+        self.table.unwrap_or(TABLE_MAIN)
+    }
 }
 
 /// Returns a request for all interfaces.
@@ -50,6 +60,7 @@ pub(crate) fn read(message: &NetlinkMessage) -> Option<Link> {
         name: InterfaceName::from_kernel(attribute(attributes, NAME)?)?,
         vlan: read_vlan(attributes),
         table: read_table(attributes),
+        is_ethernet: field(message.body, 2)? == ETHERNET,
     })
 }
 
@@ -103,8 +114,9 @@ mod tests {
     fn only_a_vlan_on_one_of_our_interfaces_has_a_tag() {
         let (index, table, name) = (9, Some(7), "office".parse().expect("a name"));
         let vlan = Some((2, [0x88, 0xa8, 0x01, 0x2c]));
-        assert_eq!(link("vlan", false), Some(Link { index, name, table, vlan }));
-        assert_eq!(link("vlan", true), Some(Link { index, name, table, vlan: None }));
-        assert_eq!(link("macvlan", false), Some(Link { index, name, table, vlan: None }));
+        let untagged = Link { index, name, table, vlan: None, is_ethernet: false };
+        assert_eq!(link("vlan", false), Some(Link { vlan, ..untagged }));
+        assert_eq!(link("vlan", true), Some(untagged));
+        assert_eq!(link("macvlan", false), Some(untagged));
     }
 }

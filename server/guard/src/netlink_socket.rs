@@ -44,6 +44,9 @@ impl NetlinkSocket {
     /// Sends requests in one datagram, and returns the results.
     // The kernel handles the requests before `send` returns, so all answers have arrived.
     pub(crate) fn request(&mut self, octets: &[u8]) -> io::Result<Vec<Acknowledgement>> {
+        if octets.is_empty() {
+            return Ok(Vec::new());
+        }
         self.make_room(octets.len())?;
         self.discard();
         self.socket.send(octets, 0)?;

@@ -1,5 +1,6 @@
 //! Messages about routes and neighbours (`rtnetlink(7)`).
 
+use crate::link_message::Link;
 use crate::netlink_message::{
     CREATE, DUMP, NetlinkMessage, NetlinkWriter, REPLACE, attribute, field,
 };
@@ -19,7 +20,9 @@ const IPV4: u8 = 2;
 pub(crate) const IPV6: u8 = 10;
 /// Marks our routes and neighbours among all others. `/etc/iproute2/rt_protos` has no name for it.
 pub(crate) const ORIGIN: u8 = 67;
-pub(crate) const TABLE_MAIN: u8 = 254;
+pub(crate) const TABLE_MAIN: u32 = 254;
+/// RTA_TABLE. Unlike the field in the header, it has room for tables above 255.
+pub(crate) const TABLE: u16 = 15;
 /// The scope of a destination on the link (RT_SCOPE_LINK).
 const SCOPE_LINK: u8 = 253;
 /// RTN_UNICAST.
@@ -34,32 +37,39 @@ const NEIGHBOUR_HEADER_LEN: usize = 12;
 /// A host on the link of an interface.
 pub(crate) type HostOnLink = (Ipv4Addr, u32);
 
-/// Adds the request to route an address to an interface.
-pub(crate) fn add_route(writer: &mut NetlinkWriter, sequence: u32, host: HostOnLink) {
-    route(writer, (NEW_ROUTE, CREATE | REPLACE, sequence), host);
+/// Adds the request to route an address to an interface, in the VRF of that interface.
+pub(crate) fn add_route(writer: &mut NetlinkWriter, sequence: u32, address: Ipv4Addr, link: &Link) {
+    route(
+        writer,
+        (NEW_ROUTE, CREATE | REPLACE, sequence),
+        (address, link.index),
+        link.routing_table(),
+    );
 }
 
-/// Adds the request to store the hardware address of a host.
-pub(crate) fn add_neighbour(
+/// Adds the requests to remove that route. Earlier versions used the main table even in a VRF.
+pub(crate) fn remove_route(
     writer: &mut NetlinkWriter,
     sequence: u32,
-    host: HostOnLink,
-    hardware: [u8; 6],
+    address: Ipv4Addr,
+    link: &Link,
 ) {
-    set_neighbour(writer, sequence, (&host.0.octets(), host.1), Some(hardware));
+    for table in link.table.into_iter().chain([TABLE_MAIN]) {
+        route(writer, (DELETE_ROUTE, 0, sequence), (address, link.index), table);
+    }
 }
 
-/// Adds the request to remove both.
-pub(crate) fn remove(writer: &mut NetlinkWriter, sequence: u32, host: HostOnLink) {
-    route(writer, (DELETE_ROUTE, 0, sequence), host);
-    set_neighbour(writer, sequence, (&host.0.octets(), host.1), None);
-}
-
-fn route(writer: &mut NetlinkWriter, head: (u16, u16, u32), (address, interface): HostOnLink) {
-    let header = [IPV4, 32, 0, 0, TABLE_MAIN, ORIGIN, SCOPE_LINK, UNICAST, 0, 0, 0, 0];
+fn route(
+    writer: &mut NetlinkWriter,
+    head: (u16, u16, u32),
+    (address, interface): HostOnLink,
+    table: u32,
+) {
+    let header = [IPV4, 32, 0, 0, 0, ORIGIN, SCOPE_LINK, UNICAST, 0, 0, 0, 0];
     writer.message(head, &header, |writer| {
         writer.octets(1, &address.octets());
         writer.octets(4, &interface.to_ne_bytes());
+        writer.octets(TABLE, &table.to_ne_bytes());
     });
 }
 
@@ -103,14 +113,15 @@ pub(crate) fn request(kind: u16, header: &[u8]) -> Vec<u8> {
     writer.finish()
 }
 
-/// Returns one of our routes.
-pub(crate) fn read_route(message: &NetlinkMessage) -> Option<HostOnLink> {
+/// Returns one of our routes, and its table.
+pub(crate) fn read_route(message: &NetlinkMessage) -> Option<(HostOnLink, u32)> {
     let header: [u8; ROUTE_HEADER_LEN] = field(message.body, 0)?;
     let is_ours = message.kind == NEW_ROUTE && header[..2] == [IPV4, 32] && header[5] == ORIGIN;
     let attributes = &message.body[ROUTE_HEADER_LEN..];
     let address: [u8; 4] = field(attribute(attributes, 1)?, 0)?;
     let interface = u32::from_ne_bytes(field(attribute(attributes, 4)?, 0)?);
-    is_ours.then_some((address.into(), interface))
+    let table = u32::from_ne_bytes(field(attribute(attributes, TABLE)?, 0)?);
+    is_ours.then_some(((address.into(), interface), table))
 }
 
 /// Returns one of our neighbours and its hardware address.
@@ -123,4 +134,22 @@ pub(crate) fn read_neighbour<A: From<[u8; N]>, const N: usize>(
     let address: [u8; N] = field(attribute(attributes, 1)?, 0)?;
     let hardware = field(attribute(attributes, 2)?, 0)?;
     is_ours.then_some(((address.into(), interface), hardware))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::netlink_message::messages;
+
+    #[test]
+    fn a_host_route_is_in_the_table_of_its_vrf() {
+        let (address, name) = (Ipv4Addr::new(10, 9, 0, 7), "sub0".parse().expect("a name"));
+        for (table, expected) in [(None, TABLE_MAIN), (Some(1000), 1000)] {
+            let link = Link { index: 9, name, vlan: None, table, is_ethernet: true };
+            let mut writer = NetlinkWriter::default();
+            add_route(&mut writer, 0, address, &link);
+            let route = messages(&writer.finish()).find_map(|message| read_route(&message));
+            assert_eq!(route, Some(((address, 9), expected)));
+        }
+    }
 }

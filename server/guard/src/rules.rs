@@ -114,7 +114,7 @@ pub(crate) fn rule(chain: &'static str, text: &str, instructions: &[&[Instructio
 }
 
 /// ARPHRD_ETHER.
-const ETHERNET: [u8; 2] = 1_u16.to_ne_bytes();
+pub(crate) const ETHERNET: [u8; 2] = 1_u16.to_ne_bytes();
 pub(crate) const IS_ETHERNET: [Instruction; 2] =
     [Property(Of::InterfaceType, 1), Equals(&ETHERNET)];
 // The chains are entered by the Ethernet type. `nft` needs it in each rule to print field names.

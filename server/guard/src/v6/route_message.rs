@@ -4,7 +4,7 @@ use super::prefix::Ipv6Prefix;
 use crate::link_message::Link;
 use crate::netlink_message::{CREATE, NetlinkMessage, NetlinkWriter, REPLACE, attribute, field};
 use crate::route_message::{
-    DELETE_ROUTE, IPV6, NEW_ROUTE, ORIGIN, ROUTE_HEADER_LEN, TABLE_MAIN, UNICAST,
+    DELETE_ROUTE, IPV6, NEW_ROUTE, ORIGIN, ROUTE_HEADER_LEN, TABLE, UNICAST,
 };
 use std::net::Ipv6Addr;
 
@@ -13,7 +13,6 @@ const DESTINATION: u16 = 1;
 const INTERFACE: u16 = 4;
 const GATEWAY: u16 = 5;
 const PRIORITY: u16 = 6;
-const TABLE: u16 = 15;
 /// The metric of our routes. An operator's route has 1024 by default, so it is preferred and never
 /// replaced.
 const METRIC: u32 = 1067;
@@ -36,7 +35,7 @@ pub(super) fn write(
         writer.octets(GATEWAY, &next_hop.octets());
         writer.octets(INTERFACE, &link.index.to_ne_bytes());
         writer.octets(PRIORITY, &METRIC.to_ne_bytes());
-        writer.octets(TABLE, &link.table.unwrap_or(TABLE_MAIN.into()).to_ne_bytes());
+        writer.octets(TABLE, &link.routing_table().to_ne_bytes());
     });
 }
 

@@ -2,7 +2,7 @@
 
 use super::prefix::Ipv6Prefix;
 use super::route_message;
-use crate::host_routes::{HOSTS_PER_DATAGRAM, dump, failure};
+use crate::host_routes::{HOSTS_PER_DATAGRAM, by_name, dump, failure, is_failure};
 use crate::link_message::Link;
 use crate::netlink_message::NetlinkWriter;
 use crate::netlink_socket::NetlinkSocket;
@@ -10,7 +10,6 @@ use crate::route_message::{GET_NEIGHBOURS, GET_ROUTES, read_neighbour, request, 
 use crate::vlans::links;
 use crate::{GuardError, InterfaceName, PacketSource};
 use netlink_sys::constants::NETLINK_ROUTE;
-use nix::errno::Errno;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv6Addr;
 
@@ -63,7 +62,7 @@ impl PrefixRoutes {
     /// See [`GuardError`].
     pub fn read(&mut self) -> Result<BTreeSet<RouteEntry>, GuardError> {
         let links = links()?;
-        self.links = links.values().map(|link| (link.name, *link)).collect();
+        self.links = by_name(&links);
         let mut entries = BTreeSet::new();
         dump(&mut self.socket, &request(GET_ROUTES, &route_message::ALL), |message| {
             if let Some((prefix, next_hop, index)) = route_message::read(message)
@@ -126,19 +125,11 @@ impl PrefixRoutes {
                 }
             }
         }
-        let octets = writer.finish();
-        if octets.is_empty() {
-            return Ok(());
-        }
-        for answer in self.socket.request(&octets)? {
+        for answer in self.socket.request(&writer.finish())? {
             let Some(&(entry, adds)) = changes.get(answer.sequence as usize) else { continue };
-            match Errno::from_raw(answer.error) {
-                Errno::ENETDOWN | Errno::ENODEV => {}
-                Errno::ESRCH | Errno::ENOENT if !adds => {}
-                _ => {
-                    let (prefix, interface) = entry.destination();
-                    return Err(failure(prefix, interface, answer));
-                }
+            if is_failure(&answer, adds) {
+                let (prefix, interface) = entry.destination();
+                return Err(failure(prefix, interface, answer));
             }
         }
         Ok(())
