@@ -4,13 +4,13 @@ use crate::packet_socket::EthernetAddress;
 use nix::errno::Errno;
 use nix::ifaddrs::{InterfaceAddress, getifaddrs};
 use nix::net::if_::{InterfaceFlags, if_nametoindex};
-use nix::sys::socket::sockopt::ReceiveTimeout;
+use nix::sys::socket::sockopt::{RcvBufForce, ReceiveTimeout};
 use nix::sys::socket::{
     AddressFamily, MsgFlags, NetlinkAddr, SockFlag, SockProtocol, SockType, bind, recv, setsockopt,
     socket,
 };
 use nix::sys::time::TimeVal;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::net::{Ipv4Addr, Ipv6Addr, UdpSocket};
 use std::os::fd::{AsRawFd, OwnedFd};
@@ -22,8 +22,11 @@ use std::time::Duration;
 pub(crate) const ETHERNET: u16 = 1;
 /// Multicast groups of rtnetlink (`rtnetlink(7)`): links, IPv4 addresses and IPv6 addresses.
 const LINKS_AND_ADDRESSES: u32 = 0x1 | 0x10 | 0x100;
-/// The octets that are read of a notice. Its content is ignored.
-const NOTICE_LEN: usize = 4096;
+/// The octets that are read of a notice. In those about links and addresses alike, the last four
+/// are the index of the interface.
+const NOTICE_LEN: usize = 24;
+/// The receive buffer in bytes, with room for a notice about each of thousands of interfaces.
+const NOTICES_LEN: usize = 16 << 20;
 
 /// Any port will do to look up a route. Nothing is sent to it.
 const DISCARD_PORT: u16 = 9;
@@ -159,9 +162,22 @@ fn gather(lines: impl Iterator<Item = InterfaceAddress>) -> BTreeMap<String, Int
     all
 }
 
+/// The interfaces about which the kernel has sent notices.
+#[derive(Debug, Default)]
+pub struct ChangedInterfaces {
+    indexes: BTreeSet<u32>,
+    has_lost_notices: bool,
+}
+
+impl ChangedInterfaces {
+    /// True if this interface may have changed, even if it looks the same as before.
+    pub fn contains(&self, index: u32) -> bool {
+        self.has_lost_notices || self.indexes.contains(&index)
+    }
+}
+
 /// Receives notices of the kernel about changed links and addresses (`rtnetlink(7)`). Notices may
-/// be lost when many arrive together, so their content does not count. The caller lists the
-/// interfaces again.
+/// be lost when many arrive together, so the caller lists the interfaces again.
 #[derive(Debug)]
 pub struct InterfaceChanges {
     socket: OwnedFd,
@@ -177,6 +193,8 @@ impl InterfaceChanges {
         let (family, flags) = (AddressFamily::Netlink, SockFlag::SOCK_CLOEXEC);
         let fd = socket(family, SockType::Raw, flags, SockProtocol::NetlinkRoute)?;
         bind(fd.as_raw_fd(), &NetlinkAddr::new(0, LINKS_AND_ADDRESSES))?;
+        // Without CAP_NET_ADMIN, notices are lost sooner.
+        let _ = setsockopt(&fd, RcvBufForce, &NOTICES_LEN);
         // The timeout is less than a second.
         let micros = TimeVal::new(0, i64::from(timeout.subsec_micros()));
         setsockopt(&fd, ReceiveTimeout, &micros)?;
@@ -185,11 +203,13 @@ impl InterfaceChanges {
 
     /// Waits for a notice until the timeout. True if something has changed, or if that is unknown.
     pub fn wait(&self) -> bool {
-        let mut notice = [0; NOTICE_LEN];
-        let fd = self.socket.as_raw_fd();
-        match recv(fd, &mut notice, MsgFlags::empty()) {
-            // ENOBUFS: some notices were lost because there were too many.
-            Ok(_) | Err(Errno::ENOBUFS) => {}
+        self.collect(&mut ChangedInterfaces::default())
+    }
+
+    /// Does the same as [`InterfaceChanges::wait`], and adds the interfaces to `changed`.
+    pub fn collect(&self, changed: &mut ChangedInterfaces) -> bool {
+        match self.receive(MsgFlags::empty(), changed) {
+            Ok(()) => {}
             Err(Errno::EAGAIN | Errno::EINTR) => return false,
             Err(_) => {
                 // The next call would fail immediately, so this one waits.
@@ -198,8 +218,18 @@ impl InterfaceChanges {
             }
         }
         // One check is enough for all waiting notices.
-        while recv(fd, &mut notice, MsgFlags::MSG_DONTWAIT).is_ok() {}
+        while self.receive(MsgFlags::MSG_DONTWAIT, changed).is_ok() {}
         true
+    }
+
+    fn receive(&self, flags: MsgFlags, changed: &mut ChangedInterfaces) -> Result<(), Errno> {
+        let mut notice = [0; NOTICE_LEN];
+        match recv(self.socket.as_raw_fd(), &mut notice, flags) {
+            Ok(_) => changed.indexes.extend(notice.last_chunk().copied().map(u32::from_ne_bytes)),
+            Err(Errno::ENOBUFS) => changed.has_lost_notices = true,
+            Err(error) => return Err(error),
+        }
+        Ok(())
     }
 }
 

@@ -22,7 +22,8 @@ mod packet_socket;
 mod queue;
 
 pub use interfaces::{
-    Interface, InterfaceChanges, LinkAddress, LinkAddress6, interfaces, is_routed_here,
+    ChangedInterfaces, Interface, InterfaceChanges, LinkAddress, LinkAddress6, interfaces,
+    is_routed_here,
 };
 pub use listening::{ReservedPort, bind_even_if_absent, listen_even_if_absent};
 pub use neighbours::Neighbours;
