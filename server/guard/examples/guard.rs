@@ -5,7 +5,7 @@
 //! suite `tests/namespaces/guard.sh` tests the crate with it.
 
 use server_guard::{
-    GuardError, GuardedInterface, HostRoutes, KernelTable, PacketReport, PacketSource,
+    GuardError, GuardTable, GuardedInterface, HostRoutes, KernelTable, PacketReport, PacketSource,
     RefusedSources, Ruleset, SourceChange, TableChanges,
 };
 use std::error::Error;
@@ -123,8 +123,8 @@ fn obey(line: &str, table: &mut KernelTable, ruleset: &mut Ruleset) -> Result<St
         ["unroute", ..] => done(HostRoutes::open()?.change(&change(SourceChange::Remove)?)),
         ["read"] => Ok(texts(&table.read()?)),
         ["routes"] => Ok(texts(&HostRoutes::open()?.read()?)),
-        ["learn", interface] => done(table.set_learning(interface.parse()?, true)),
-        ["enforce", interface] => done(table.set_learning(interface.parse()?, false)),
+        ["learn", interface] => done(table.set_learning(&[interface.parse()?], true)),
+        ["enforce", interface] => done(table.set_learning(&[interface.parse()?], false)),
         ["trust", interface] => {
             let name = interface.parse()?;
             let trusted = ruleset.interfaces.iter_mut().filter(|found| found.name == name);

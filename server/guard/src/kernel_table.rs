@@ -1,6 +1,7 @@
 //! The guard's table in the kernel: loaded as a whole, then changed by sources.
 
 use crate::error::GuardError;
+use crate::guard_table::GuardTable;
 use crate::netlink_message::{Acknowledgement, NetlinkMessage};
 use crate::netlink_socket::NetlinkSocket;
 use crate::passing::{Difference, PassingSources};
@@ -28,21 +29,23 @@ pub struct KernelTable<A = Ipv4Addr> {
     loaded: LoadedState,
 }
 
-impl KernelTable {
-    /// Connects to the kernel. `name` is that of the table, which need not exist.
-    ///
-    /// # Errors
-    /// The kernel has no netfilter.
-    pub fn open(name: &str) -> Result<KernelTable, GuardError> {
+impl GuardTable for KernelTable {
+    type Address = Ipv4Addr;
+    type Ruleset = Ruleset;
+
+    fn shared(&mut self) -> &mut KernelTable<Ipv4Addr> {
+        self
+    }
+
+    fn set_links(&mut self, ruleset: &Ruleset) -> Result<(), GuardError> {
+        self.transact(|transaction| transaction.set_links(ruleset))
+    }
+
+    fn open(name: &str) -> Result<KernelTable, GuardError> {
         KernelTable::connect(name)
     }
 
-    /// Returns the sources that pass now, which an earlier process may have added. None if there is
-    /// no table.
-    ///
-    /// # Errors
-    /// See [`GuardError`].
-    pub fn read(&mut self) -> Result<Vec<PacketSource>, GuardError> {
+    fn read(&mut self) -> Result<Vec<PacketSource>, GuardError> {
         let request = transaction::request_elements(&self.name, rules::BOUND);
         let sources =
             self.dump(&request, |message, found| found.extend(transaction::read_sources(message)))?;
@@ -50,12 +53,7 @@ impl KernelTable {
         Ok(sources)
     }
 
-    /// Makes the table, or replaces it in one transaction: a source that may pass before and after
-    /// it loses no packet. The counters go on.
-    ///
-    /// # Errors
-    /// See [`GuardError`]. The old table stays, except after [`GuardError::Full`].
-    pub fn load(&mut self, ruleset: &Ruleset, sources: &[PacketSource]) -> Result<(), GuardError> {
+    fn load(&mut self, ruleset: &Ruleset, sources: &[PacketSource]) -> Result<(), GuardError> {
         let counters = self.count(rules::COUNTERS)?;
         self.replace(
             &ruleset.interfaces,
@@ -67,15 +65,17 @@ impl KernelTable {
         )
     }
 
-    /// Changes the sources that may pass, all at the same moment. Adding a source that is there, or
-    /// removing one that is not, changes nothing. Of several changes of one source the last counts.
-    ///
-    /// # Errors
-    /// See [`GuardError`].
-    pub fn change(&mut self, changes: &[SourceChange]) -> Result<(), GuardError> {
+    fn change(&mut self, changes: &[SourceChange]) -> Result<(), GuardError> {
         self.change_by(changes, |transaction, difference| transaction.change_sources(difference))
     }
 
+    fn refused(&mut self) -> Result<[u64; 5], GuardError> {
+        let it = self.counters()?;
+        Ok([it.spoofed, it.unknown, it.foreign, it.forged_dhcp, it.other_frames])
+    }
+}
+
+impl KernelTable {
     /// Returns the numbers of refused packets since the table was made. Zeros if there is none.
     ///
     /// # Errors
@@ -154,7 +154,7 @@ impl<A: Copy + Ord> KernelTable<A> {
         interfaces: &[GuardedInterface],
         sources: &[PacketSource<A>],
         bound_max: u32,
-        create: impl Fn(&mut Transaction, &Difference<A>, &[InterfaceName], bool),
+        create: impl Fn(&mut Transaction, &Difference<A>, &BTreeSet<InterfaceName>, bool),
     ) -> Result<(), GuardError> {
         let max = usize::try_from(bound_max).unwrap_or(usize::MAX);
         let (passing, refused) = PassingSources::new(sources, max);
@@ -162,7 +162,7 @@ impl<A: Copy + Ord> KernelTable<A> {
         // The table is not compared until this is done.
         let state = self.loaded_state();
         let mut loaded = state.lock().unwrap_or_else(PoisonError::into_inner);
-        let (mut missing, mut has_egress) = (Vec::new(), true);
+        let (mut missing, mut has_egress) = (BTreeSet::new(), true);
         let rule_count = loop {
             let name = self.name.clone();
             let mut transaction = Transaction::new(&name);
@@ -227,28 +227,35 @@ impl<A: Copy + Ord> KernelTable<A> {
         Ok(())
     }
 
-    /// Changes whether an interface lets all sources pass.
+    /// Changes whether these interfaces let all sources pass.
     ///
     /// # Errors
     /// See [`GuardError`].
     pub fn set_learning(
         &mut self,
-        interface: InterfaceName,
+        interfaces: &[InterfaceName],
         learns: bool,
     ) -> Result<(), GuardError> {
-        if self.learning.contains(&interface) == learns {
+        let changed = interfaces.iter().filter(|name| self.learning.contains(name) != learns);
+        let changed: BTreeSet<_> = changed.copied().collect();
+        if changed.is_empty() {
             return Ok(());
         }
+        let keys: Vec<_> = changed.iter().map(InterfaceName::padded).collect();
         self.transact(|transaction| match learns {
-            true => transaction.add_elements(rules::LEARN, &[interface.padded()]),
-            false => transaction.delete_elements(rules::LEARN, &[interface.padded()]),
+            true => transaction.add_elements(rules::LEARN, &keys),
+            false => transaction.delete_elements(rules::LEARN, &keys),
         })?;
-        if learns {
-            self.learning.insert(interface);
-        } else {
-            self.learning.remove(&interface);
-        }
+        self.learning = &self.learning ^ &changed;
         Ok(())
+    }
+
+    /// Returns the changes after which exactly these sources pass.
+    pub fn changes_to(&self, sources: &[PacketSource<A>]) -> Vec<SourceChange<A>> {
+        let present = BTreeSet::from_iter(self.passing.all().added);
+        let wanted: BTreeSet<_> = sources.iter().copied().collect();
+        let old = present.difference(&wanted).copied().map(SourceChange::Remove);
+        old.chain(wanted.difference(&present).copied().map(SourceChange::Add)).collect()
     }
 
     /// Returns the values of these counters. Zeros if there is no table.

@@ -24,13 +24,14 @@
 //!   needs 8 KiB of kernel memory for each element. This applies even if the program is in another
 //!   namespace.
 //! - The program `nft` is not needed, and must not become a dependency.
-//! - Interfaces that are not Ethernet are not filtered. Frames with a tag are refused,
+//! - The rules work only on Ethernet interfaces. Frames with a tag are refused,
 //!   except those of [`Ruleset::vlans`].
 
 mod downstream;
 mod error;
 #[cfg(any(test, fuzzing))]
 pub mod fuzz;
+mod guard_table;
 mod host_routes;
 mod instruction;
 mod kernel_table;
@@ -50,6 +51,7 @@ mod v6;
 mod vlans;
 
 pub use error::GuardError;
+pub use guard_table::GuardTable;
 pub use host_routes::HostRoutes;
 pub use kernel_table::KernelTable;
 pub use refused_sources::{PacketReport, RefusedSources};

@@ -41,7 +41,8 @@ impl NetlinkSocket {
         Ok(NetlinkSocket { socket, buffer: Vec::with_capacity(DATAGRAM_LEN), send_buffer_len: 0 })
     }
 
-    /// Sends requests in one datagram, and returns the results.
+    /// Sends requests in one datagram, and returns the results. If thousands of requests fail,
+    /// only the first errors are returned.
     // The kernel handles the requests before `send` returns, so all answers have arrived.
     pub(crate) fn request(&mut self, octets: &[u8]) -> io::Result<Vec<Acknowledgement>> {
         if octets.is_empty() {
@@ -51,7 +52,7 @@ impl NetlinkSocket {
         self.discard();
         self.socket.send(octets, 0)?;
         let mut answers = Vec::new();
-        while self.receive(MsgFlags::MSG_DONTWAIT)? {
+        while self.receive_after_loss()? {
             answers.extend(messages(&self.buffer).filter_map(|m| Acknowledgement::read(&m)));
         }
         Ok(answers)
@@ -114,12 +115,15 @@ impl NetlinkSocket {
 
     /// Drops answers to an earlier request, which failed before all were received.
     fn discard(&mut self) {
+        while let Ok(true) = self.receive_after_loss() {}
+    }
+
+    /// Receives one of the answers that fitted into the buffer, even if others were lost.
+    fn receive_after_loss(&mut self) -> io::Result<bool> {
         loop {
             match self.receive(MsgFlags::MSG_DONTWAIT) {
-                Ok(true) => {}
-                // Some answers were lost: the others are still there.
                 Err(error) if error.raw_os_error() == Some(Errno::ENOBUFS as i32) => {}
-                Ok(false) | Err(_) => return,
+                result => return result,
             }
         }
     }
@@ -134,5 +138,23 @@ impl NetlinkSocket {
             self.send_buffer_len = wanted;
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::netlink_message::NetlinkWriter;
+    use netlink_sys::constants::NETLINK_ROUTE;
+
+    /// Older kernels return several errors for each guarded interface that does not exist.
+    #[test]
+    fn the_first_errors_survive_a_full_receive_buffer() {
+        const GET_LINK: u16 = 18;
+        let mut writer = NetlinkWriter::default();
+        (0..6000).for_each(|sequence| writer.message((GET_LINK, 0, sequence), &[0; 16], |_| {}));
+        let mut socket = NetlinkSocket::open(NETLINK_ROUTE).expect("a socket");
+        let answers = socket.request(&writer.finish()).expect("answers");
+        assert_eq!(answers[0].error, Errno::EINVAL as i32, "no interface was named");
     }
 }

@@ -7,12 +7,13 @@ use crate::source::InterfaceName;
 use crate::transaction::request_rules;
 use netlink_sys::constants::NETLINK_NETFILTER;
 use nix::net::if_::if_nametoindex;
+use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
 use std::time::Duration;
 
-/// The state in which [`KernelTable::load`] left the table. `None`: it is not loaded, or its damage
+/// The state in which [`crate::GuardTable::load`] left the table. `None`: it is not loaded, or its damage
 /// was reported.
 pub(crate) type LoadedState = Arc<Mutex<Option<Loaded>>>;
 
@@ -21,7 +22,7 @@ pub(crate) type LoadedState = Arc<Mutex<Option<Loaded>>>;
 pub(crate) struct Loaded {
     pub(crate) rule_count: usize,
     /// Interfaces that are not filtered because they did not exist.
-    pub(crate) missing: Vec<InterfaceName>,
+    pub(crate) missing: BTreeSet<InterfaceName>,
 }
 
 /// A reason to load a table again.

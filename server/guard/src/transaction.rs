@@ -10,6 +10,7 @@ use crate::passing::Difference;
 use crate::rules::{self, CHAINS, COUNTERS, FIRST_CHAIN, Rule, Set};
 use crate::source::{INTERFACE_NAME_LEN, InterfaceName, PacketSource};
 use crate::{GuardedInterface, Ruleset, Vlan};
+use std::collections::BTreeSet;
 use std::fmt;
 use std::net::Ipv4Addr;
 
@@ -170,7 +171,7 @@ impl Transaction<'_> {
         ruleset: &Ruleset,
         all: &Difference,
         counters: [u64; 5],
-        missing: &[InterfaceName],
+        missing: &BTreeSet<InterfaceName>,
         has_egress: bool,
     ) {
         self.create_parts(
@@ -179,13 +180,11 @@ impl Transaction<'_> {
             &CHAINS,
         );
         rules::rules(ruleset.log_group).iter().for_each(|rule| self.create_rule(rule));
-        self.add_interfaces(&ruleset.interfaces, &ruleset.vlans);
-        let relay: Vec<_> = ruleset.relay.iter().map(Ipv4Addr::octets).collect();
-        self.add_elements(rules::RELAY, &relay);
+        self.add_interfaces(&ruleset.interfaces);
         let dhcp_to: Vec<_> = ruleset.dhcp_to.iter().map(Ipv4Addr::octets).collect();
         self.add_elements(rules::DHCP_TO, &dhcp_to);
-        self.add_addresses(ruleset);
         self.in_ip_table(|transaction| transaction.create_ip_table(ruleset));
+        self.set_links(ruleset);
         self.change_sources(all);
         let arp = downstream::arp_rule();
         self.create_chain_of(&arp);
@@ -215,14 +214,17 @@ impl Transaction<'_> {
     }
 
     /// Fills the sets with the settings of interfaces.
-    pub(crate) fn add_interfaces(&mut self, interfaces: &[GuardedInterface], vlans: &[Vlan]) {
+    pub(crate) fn add_interfaces(&mut self, interfaces: &[GuardedInterface]) {
         let names = |is_wanted: fn(&GuardedInterface) -> bool| {
             let wanted = interfaces.iter().filter(move |interface| is_wanted(interface));
             wanted.map(|interface| interface.name.padded()).collect::<Vec<_>>()
         };
         self.add_elements(rules::TRUSTED, &names(|interface| interface.may_set_giaddr));
         self.add_elements(rules::LEARN, &names(|interface| interface.learns));
-        self.add_elements(rules::VLANS, &vlans.iter().map(vlan_key).collect::<Vec<_>>());
+    }
+
+    pub(crate) fn set_vlans(&mut self, vlans: &[Vlan]) {
+        self.replace_elements(rules::VLANS, &vlans.iter().map(vlan_key).collect::<Vec<_>>());
     }
 
     /// Sends the frames that arrive at an interface through the first chain.
@@ -234,7 +236,6 @@ impl Transaction<'_> {
     fn create_ip_table(&mut self, ruleset: &Ruleset) {
         self.add(NEW_TABLE, TransactionStep::Table, |_| {});
         downstream::sets(ruleset.bound_max).for_each(|set| self.create_set(&set));
-        self.add_addresses(ruleset);
         let rule = downstream::report_rule(ruleset.log_group);
         self.create_chain_of(&rule);
         for (chain, hook) in IP_HOOKS {
@@ -242,11 +243,18 @@ impl Transaction<'_> {
         }
     }
 
-    /// Fills the sets that both tables have.
-    fn add_addresses(&mut self, ruleset: &Ruleset) {
-        let own: Vec<_> = ruleset.own.iter().map(Ipv4Addr::octets).collect();
-        self.add_elements(rules::OWN, &own);
-        self.add_networks(&ruleset.attached);
+    /// Replaces the sets that follow the addresses and VLANs of the interfaces.
+    pub(crate) fn set_links(&mut self, ruleset: &Ruleset) {
+        let keys = |all: &[Ipv4Addr]| all.iter().map(Ipv4Addr::octets).collect::<Vec<_>>();
+        self.set_vlans(&ruleset.vlans);
+        self.replace_elements(rules::RELAY, &keys(&ruleset.relay));
+        let set_addresses = |transaction: &mut Self| {
+            transaction.replace_elements(rules::OWN, &keys(&ruleset.own));
+            transaction.flush(rules::ATTACHED);
+            transaction.add_networks(&ruleset.attached);
+        };
+        set_addresses(self);
+        self.in_ip_table(set_addresses);
     }
 
     /// Creates a chain with its only rule.
@@ -345,6 +353,15 @@ impl Transaction<'_> {
 
     pub(crate) fn add_elements<const N: usize>(&mut self, set: &'static str, keys: &[[u8; N]]) {
         self.elements(NEW_ELEMENTS, set, keys, |writer, key| element(writer, key, false));
+    }
+
+    pub(crate) fn replace_elements<const N: usize>(&mut self, set: &'static str, keys: &[[u8; N]]) {
+        self.flush(set);
+        self.add_elements(set, keys);
+    }
+
+    fn flush(&mut self, set: &'static str) {
+        self.add(DELETE_ELEMENTS, TransactionStep::Elements(set), |writer| writer.text(2, set));
     }
 
     /// Deletes elements. One that is missing fails the whole transaction.

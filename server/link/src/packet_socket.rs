@@ -9,7 +9,7 @@ use nix::libc;
 use nix::sys::socket::sockopt::{RcvBuf, RcvBufForce, ReceiveTimeout, SndBuf, SndBufForce};
 use nix::sys::socket::{LinkAddr, MsgFlags, recv, recvmsg, setsockopt};
 use nix::sys::time::TimeVal;
-use socket2::{Domain, SockAddr, SockAddrStorage, SockFilter, Socket, Type};
+use socket2::{Domain, SockAddr, SockAddrStorage, SockFilter, SockRef, Socket, Type};
 use std::io::{self, IoSliceMut};
 use std::net::Ipv6Addr;
 use std::os::fd::{AsFd, AsRawFd, OwnedFd};
@@ -57,10 +57,10 @@ pub struct Sender {
 
 /// Bound to one interface, or shared by [`PacketSocket::ALL_BUT_ETHERNET`].
 #[derive(Debug)]
-pub struct PacketSocket {
-    socket: Socket,
+pub struct PacketSocket<S = Socket> {
+    socket: S,
     /// Holds the memberships in multicast groups.
-    _groups: Option<Socket>,
+    groups: Option<(Socket, &'static [Ipv6Addr])>,
     index: u32,
     /// True after the interface went down or was deleted. A socket of a deleted interface never
     /// receives again.
@@ -110,7 +110,7 @@ impl PacketSocket {
         let join = |groups| (!is_shared).then(|| join(index, groups)).transpose();
         let timeout = TimeVal::new(0, i64::from(timeout.subsec_micros()));
         setsockopt(&socket, ReceiveTimeout, &timeout)?;
-        let (ethertype, _groups) = match wanted {
+        let (ethertype, groups) = match wanted {
             Wanted::Broadcasts | Wanted::Replies => (ETHERTYPE_IPV4, None),
             Wanted::DhcpTraffic => (ETHERTYPE_ALL, None),
             // [V-02]
@@ -118,15 +118,51 @@ impl PacketSocket {
             Wanted::DhcpTraffic6 => (ETHERTYPE_ALL, join(&[ALL_AGENTS])?),
         };
         socket.bind(&link_address(index, ethertype, ETHERNET_BROADCAST))?;
-        Ok(PacketSocket { socket, _groups, index, was_down: AtomicBool::new(false) })
+        Ok(PacketSocket { socket, groups, index, was_down: AtomicBool::new(false) })
     }
 
+    /// Makes the socket non-blocking, and hands its descriptor to a type of an event loop.
+    ///
+    /// # Errors
+    /// Those of `register`.
+    pub fn register<S>(
+        self,
+        register: impl FnOnce(OwnedFd) -> io::Result<S>,
+    ) -> io::Result<PacketSocket<S>> {
+        let PacketSocket { socket, groups, index, was_down } = self;
+        socket.set_nonblocking(true)?;
+        Ok(PacketSocket { socket: register(socket.into())?, groups, index, was_down })
+    }
+}
+
+impl<S: AsFd + AsRawFd> PacketSocket<S> {
     /// Returns false after the interface went down or was deleted, even if another one has its
     /// number now.
     pub fn serves(&self, index: u32) -> bool {
         // The kernel reports the error once: either here or when the socket receives.
-        let failed = self.socket.take_error().is_ok_and(|error| error.is_some());
+        let failed = SockRef::from(&self.socket).take_error().is_ok_and(|error| error.is_some());
         self.index == index && !failed && !self.was_down.load(Ordering::Relaxed)
+    }
+
+    /// Joins the multicast groups again. The kernel drops the memberships of an interface without
+    /// telling its sockets, for example while the MTU is below 1280.
+    ///
+    /// # Errors
+    /// The interface is gone, or has no IPv6.
+    pub fn rejoin_groups(&self) -> io::Result<()> {
+        self.leave_groups();
+        let Some((socket, groups)) = &self.groups else { return Ok(()) };
+        groups.iter().try_for_each(|group| socket.join_multicast_v6(group, self.index))
+    }
+
+    /// Leaves the multicast groups before another socket takes over. If the kernel has dropped the
+    /// memberships, closing this socket later would cancel those of its successor.
+    pub fn leave_groups(&self) {
+        let Some((socket, groups)) = &self.groups else { return };
+        for group in *groups {
+            // It may have left already.
+            let _ = socket.leave_multicast_v6(group, self.index);
+        }
     }
 
     /// Returns the next packet from its IP header on, with its full length. Waits until the timeout
@@ -145,14 +181,9 @@ impl PacketSocket {
         Queue::of(self.socket.as_fd())
     }
 
-    /// Returns a second descriptor of the socket, for a caller that waits for packets on many
-    /// sockets.
-    ///
-    /// # Errors
-    /// The process has no free descriptor.
-    pub fn descriptor(&self) -> io::Result<OwnedFd> {
-        self.socket.set_nonblocking(true)?;
-        Ok(self.socket.try_clone()?.into())
+    /// Returns the value that owns the descriptor.
+    pub fn owner(&self) -> &S {
+        &self.socket
     }
 
     /// Receives like [`PacketSocket::receive`] without waiting, and returns the sender's address
@@ -224,16 +255,16 @@ impl PacketSocket {
         let ethertype = if is_ipv6 { ETHERTYPE_IPV6 } else { ETHERTYPE_IPV4 };
         let to = link_address(index, ethertype, to.unwrap_or(ETHERNET_BROADCAST));
         let flags = if may_wait { 0 } else { libc::MSG_DONTWAIT };
-        self.socket.send_to_with_flags(packet, &to, flags).map(drop)
+        SockRef::from(&self.socket).send_to_with_flags(packet, &to, flags).map(drop)
     }
 }
 
 /// Joins multicast groups, so that the network card and switches that follow MLD let their frames
 /// pass. The socket has no port, so it receives nothing.
-fn join(index: u32, groups: &[Ipv6Addr]) -> io::Result<Socket> {
+fn join(index: u32, groups: &[Ipv6Addr]) -> io::Result<(Socket, &[Ipv6Addr])> {
     let socket = Socket::new(Domain::IPV6, Type::DGRAM, None)?;
     groups.iter().try_for_each(|group| socket.join_multicast_v6(group, index))?;
-    Ok(socket)
+    Ok((socket, groups))
 }
 
 /// Returns the address of a host on the link of an interface.

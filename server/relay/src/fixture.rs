@@ -47,6 +47,7 @@ pub(crate) fn settings() -> ConcentratorSettings {
             tcp_port6: 547,
             dialect: Dialect::Rfc,
             secret: None,
+            tls: None,
         },
         metrics: None,
         log: LogSettings { json: false, level: "info".to_owned() },

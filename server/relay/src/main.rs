@@ -5,8 +5,9 @@ use clap::{CommandFactory, Parser, Subcommand};
 use clap_complete::Shell;
 use server_guard::Ipv6Prefix;
 use server_relay::program::config::{STATE_DIR, settings};
-use server_relay::program::control::{Cleared, Command, Family, call};
-use server_relay::program::{removal, run, secret};
+use server_relay::program::control::{BOTH_FAMILIES, Cleared, Command, Family, call};
+use server_relay::program::credentials::Credentials;
+use server_relay::program::{removal, run};
 use server_relay::settings::{ConcentratorSettings, LogSettings};
 use std::io::{IsTerminal, Write, stderr, stdout};
 use std::net::IpAddr;
@@ -111,7 +112,7 @@ fn main() -> ExitCode {
 fn act(action: Action) -> Result<()> {
     match action {
         Action::Check { file } => {
-            read(&file)?.leasequery.secret.as_ref().map(secret::authenticator).transpose()?;
+            Credentials::read(&read(&file)?.leasequery)?;
             println!("{}: no problems", file.display());
             Ok(())
         }
@@ -123,7 +124,11 @@ fn act(action: Action) -> Result<()> {
         }
         Action::Status { running } => ask(&running, Command::Status),
         Action::List { refused, json, family, running } => {
-            ask(&running, Command::List { refused, json, family })
+            ask(&running, Command::List { refused, json, family })?;
+            if family.is_none() && request(&running, Command::Families)? == BOTH_FAMILIES {
+                eprintln!("Note: only IPv4 is listed. Add `--family all` to include IPv6.");
+            }
+            Ok(())
         }
         Action::Ask { address, running } => ask(&running, Command::Ask(address)),
         Action::Clear { prefix, duid, interface, running } => {
@@ -157,18 +162,21 @@ fn runtime() -> Result<tokio::runtime::Runtime> {
     Ok(builder.max_blocking_threads(BLOCKING_THREADS_MAX).enable_all().build()?)
 }
 
-fn ask(running: &Running, command: Command) -> Result<()> {
+fn request(running: &Running, command: Command) -> Result<String> {
     let socket = running.state_dir.join("control.sock");
     let answer = runtime()?.block_on(call(&socket, command));
-    let answer = answer.with_context(|| {
+    answer.with_context(|| {
         format!(
             "cannot connect to the running relay agent at {}. If it is not running, start it with \
              `leasehold-relay run`. Otherwise, run this command as the same user as the relay \
              agent, and check that --state-dir points to its state directory",
             socket.display()
         )
-    })?;
-    match stdout().write_all(answer.as_bytes()) {
+    })
+}
+
+fn ask(running: &Running, command: Command) -> Result<()> {
+    match stdout().write_all(request(running, command)?.as_bytes()) {
         // A closed pipe is no error, as in `leasehold-relay list | head`.
         Err(error) if error.kind() != std::io::ErrorKind::BrokenPipe => bail!(error),
         _ => Ok(()),

@@ -1,6 +1,7 @@
 //! The settings of a concentrator, from relay.toml.
 
 use crate::template::Template;
+use rustls::pki_types::ServerName;
 use server_guard::Ipv6Prefix;
 use server_requestor::Dialect;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, SocketAddrV4, SocketAddrV6};
@@ -187,6 +188,21 @@ pub struct ServerQuerySettings {
     pub dialect: Dialect,
     /// Authenticates queries over UDP and their answers (RFC 3118).
     pub secret: Option<SecretFile>,
+    /// Protects bulk and active leasequery in both families.
+    pub tls: Option<TlsFiles>,
+}
+
+/// The PEM files for TLS.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TlsFiles {
+    /// The authority that issued the servers' certificates.
+    pub ca: PathBuf,
+    /// The certificate chain of this relay agent.
+    pub certificate: PathBuf,
+    /// Its private key.
+    pub key: PathBuf,
+    /// The name in every server's certificate. `None`: the server's address.
+    pub server_name: Option<ServerName<'static>>,
 }
 
 /// The place of a secret that the servers have too.

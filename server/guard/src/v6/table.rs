@@ -4,32 +4,33 @@ use super::prefix::Ipv6Prefix;
 use super::rules::{self, COUNTERS6, Ruleset6};
 use super::transaction::read_source;
 use crate::transaction::{read_keys, read_name, request_elements, request_sets};
-use crate::{GuardError, KernelTable, PacketSource, SourceChange};
+use crate::{GuardError, GuardTable, KernelTable, PacketSource, SourceChange};
 use std::collections::BTreeSet;
 
-/// The table of nftables that guards IPv6 on the access interfaces of one VPN. Its methods work
-/// like those of a [`KernelTable`] for IPv4.
+/// The table of nftables that guards IPv6 on the access interfaces of one VPN.
 pub struct GuardTable6 {
-    /// The operations that do not depend on the family.
-    pub table: KernelTable<Ipv6Prefix>,
+    table: KernelTable<Ipv6Prefix>,
     /// The prefix lengths that have a set. One that is no longer used stays until the next load.
     lengths: BTreeSet<u8>,
 }
 
-impl GuardTable6 {
-    /// Connects to the kernel. The table need not exist.
-    ///
-    /// # Errors
-    /// See [`GuardError`].
-    pub fn open(name: &str) -> Result<GuardTable6, GuardError> {
+impl GuardTable for GuardTable6 {
+    type Address = Ipv6Prefix;
+    type Ruleset = Ruleset6;
+
+    fn shared(&mut self) -> &mut KernelTable<Ipv6Prefix> {
+        &mut self.table
+    }
+
+    fn set_links(&mut self, ruleset: &Ruleset6) -> Result<(), GuardError> {
+        self.table.transact(|transaction| transaction.set_links6(ruleset))
+    }
+
+    fn open(name: &str) -> Result<GuardTable6, GuardError> {
         Ok(GuardTable6 { table: KernelTable::connect(name)?, lengths: BTreeSet::new() })
     }
 
-    /// Returns the sources that pass now.
-    ///
-    /// # Errors
-    /// See [`GuardError`].
-    pub fn read(&mut self) -> Result<Vec<PacketSource<Ipv6Prefix>>, GuardError> {
+    fn read(&mut self) -> Result<Vec<PacketSource<Ipv6Prefix>>, GuardError> {
         let request = request_sets(self.table.name());
         let sets: Vec<String> =
             self.table.dump(&request, |message, sets| sets.extend(read_name(message)))?;
@@ -46,16 +47,12 @@ impl GuardTable6 {
         Ok(sources)
     }
 
-    /// Makes the table, or replaces it in one transaction.
-    ///
-    /// # Errors
-    /// See [`GuardError`].
-    pub fn load(
+    fn load(
         &mut self,
         ruleset: &Ruleset6,
         sources: &[PacketSource<Ipv6Prefix>],
     ) -> Result<(), GuardError> {
-        let counters = self.counters()?;
+        let counters = self.refused()?;
         let lengths = sources.iter().map(|source| source.address.length()).chain([128]).collect();
         let Ruleset6 { interfaces, bound_max, .. } = ruleset;
         let result = self.table.replace(interfaces, sources, *bound_max, |new, all, missing, _| {
@@ -68,11 +65,7 @@ impl GuardTable6 {
         result
     }
 
-    /// Changes the sources of a loaded table, all at the same moment.
-    ///
-    /// # Errors
-    /// See [`GuardError`].
-    pub fn change(&mut self, changes: &[SourceChange<Ipv6Prefix>]) -> Result<(), GuardError> {
+    fn change(&mut self, changes: &[SourceChange<Ipv6Prefix>]) -> Result<(), GuardError> {
         for change in changes {
             let SourceChange::Add(source) = change else { continue };
             let length = source.address.length();
@@ -85,11 +78,7 @@ impl GuardTable6 {
             .change_by(changes, |transaction, difference| transaction.change_sources6(difference))
     }
 
-    /// Returns the numbers of refused packets, in the order of [`COUNTERS6`].
-    ///
-    /// # Errors
-    /// See [`GuardError`].
-    pub fn counters(&mut self) -> Result<[u64; 5], GuardError> {
+    fn refused(&mut self) -> Result<[u64; 5], GuardError> {
         self.table.count(COUNTERS6)
     }
 }

@@ -21,22 +21,28 @@ impl Transaction<'_> {
         ruleset: &Ruleset6,
         lengths: &BTreeSet<u8>,
         counters: [u64; 5],
-        missing: &[InterfaceName],
+        missing: &BTreeSet<InterfaceName>,
     ) {
         self.create_parts(COUNTERS6.into_iter().zip(counters), &rules::sets(), &CHAINS);
         lengths.iter().rev().for_each(|length| self.add_length(*length));
         rules::rules(ruleset.log_group).iter().for_each(|rule| self.create_rule(rule));
-        self.add_interfaces(&ruleset.interfaces, &ruleset.vlans);
-        for (set, addresses) in [(OWN, &ruleset.own), (SLAAC, &ruleset.slaac)] {
-            let keys = addresses.iter().map(|(interface, address)| key::<32>(*interface, *address));
-            self.add_elements(set, &keys.collect::<Vec<_>>());
-        }
+        self.add_interfaces(&ruleset.interfaces);
+        self.set_links6(ruleset);
         self.add_elements(
             DHCP_TO,
             &ruleset.dhcp_to.iter().map(Ipv6Addr::octets).collect::<Vec<_>>(),
         );
         let present = ruleset.interfaces.iter().filter(|it| !missing.contains(&it.name));
         present.for_each(|interface| self.guard_interface(interface.name));
+    }
+
+    /// Replaces the sets that follow the addresses and VLANs of the interfaces.
+    pub(super) fn set_links6(&mut self, ruleset: &Ruleset6) {
+        self.set_vlans(&ruleset.vlans);
+        for (set, addresses) in [(OWN, &ruleset.own), (SLAAC, &ruleset.slaac)] {
+            let keys = addresses.iter().map(|(interface, address)| key::<32>(*interface, *address));
+            self.replace_elements(set, &keys.collect::<Vec<_>>());
+        }
     }
 
     /// Creates the set and the rules for a prefix length.

@@ -13,34 +13,31 @@ const SOCKET_BUFFER_LEN: usize = 8 << 20;
 
 #[derive(Debug)]
 pub(crate) struct AccessSocket {
-    /// `None` only during the drop.
-    descriptors: Option<Descriptors>,
+    /// Without unsafe code, tokio can wait for it only as a UDP socket. `None` only during the drop.
+    socket: Option<PacketSocket<UdpSocket>>,
     retired: Notify,
     runtime: Handle,
-}
-
-#[derive(Debug)]
-struct Descriptors {
-    socket: PacketSocket,
-    /// A duplicate: without unsafe code, tokio can wait for this socket only as a UDP socket.
-    readiness: UdpSocket,
 }
 
 impl AccessSocket {
     pub(crate) fn open(index: u32, wanted: Wanted) -> io::Result<AccessSocket> {
         let socket = PacketSocket::open(index, wanted, SOCKET_BUFFER_LEN, Duration::ZERO)?;
-        let readiness = UdpSocket::from_std(socket.descriptor()?.into())?;
-        let descriptors = Some(Descriptors { socket, readiness });
-        Ok(AccessSocket { descriptors, retired: Notify::new(), runtime: Handle::current() })
+        let socket = Some(socket.register(|descriptor| UdpSocket::from_std(descriptor.into()))?);
+        Ok(AccessSocket { socket, retired: Notify::new(), runtime: Handle::current() })
     }
 
-    fn descriptors(&self) -> io::Result<&Descriptors> {
-        self.descriptors.as_ref().ok_or_else(|| io::ErrorKind::NotConnected.into())
+    fn socket(&self) -> io::Result<&PacketSocket<UdpSocket>> {
+        self.socket.as_ref().ok_or_else(|| io::ErrorKind::NotConnected.into())
     }
 
     /// See [`PacketSocket::serves`].
     pub(crate) fn serves(&self, index: u32) -> bool {
-        self.descriptors().is_ok_and(|open| open.socket.serves(index))
+        self.socket().is_ok_and(|open| open.serves(index))
+    }
+
+    /// See [`PacketSocket::rejoin_groups`].
+    pub(crate) fn rejoin_groups(&self) -> io::Result<()> {
+        self.socket()?.rejoin_groups()
     }
 
     /// Waits for a packet. Returns false once the socket is retired.
@@ -48,24 +45,25 @@ impl AccessSocket {
         tokio::select! {
             biased;
             () = self.retired.notified() => Ok(false),
-            ready = self.descriptors()?.readiness.readable() => ready.map(|()| true),
+            ready = self.socket()?.owner().readable() => ready.map(|()| true),
         }
     }
 
     /// Returns the length and the sender of the next packet, or `WouldBlock`.
     pub(crate) fn receive(&self, buffer: &mut [u8]) -> io::Result<(usize, EthernetAddress)> {
-        let Descriptors { socket, readiness } = self.descriptors()?;
-        readiness.try_io(Interest::READABLE, || Ok(socket.receive_from(buffer)?))
+        let socket = self.socket()?;
+        socket.owner().try_io(Interest::READABLE, || Ok(socket.receive_from(buffer)?))
     }
 
     /// Sends an IP packet without blocking. See [`PacketSocket::send`].
     pub(crate) fn send(&self, packet: &[u8], to: Option<EthernetAddress>) -> io::Result<()> {
-        self.descriptors()?.socket.send(packet, to, false)
+        self.socket()?.send(packet, to, false)
     }
 
     /// Ends the receiving task, which would otherwise keep the socket open: an interface that goes
     /// down does not make its socket readable.
     pub(crate) fn retire(&self) {
+        self.socket.iter().for_each(PacketSocket::leave_groups);
         self.retired.notify_one();
     }
 }
@@ -74,7 +72,7 @@ impl Drop for AccessSocket {
     fn drop(&mut self) {
         // Closing a packet socket blocks for an RCU grace period. On the event loop, a trunk with
         // many VLANs going down would stall all other interfaces for seconds.
-        let descriptors = self.descriptors.take();
-        self.runtime.spawn_blocking(move || drop(descriptors));
+        let socket = self.socket.take();
+        self.runtime.spawn_blocking(move || drop(socket));
     }
 }

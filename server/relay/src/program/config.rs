@@ -3,14 +3,16 @@
 use crate::program::v6::config as ipv6;
 use crate::settings::{
     AccessInterface, AttachedNetwork, ConcentratorSettings, GuardMode, GuardSettings,
-    InterfaceIndex, LogSettings, SecretFile, ServerQuerySettings, StaticHost,
+    InterfaceIndex, LogSettings, SecretFile, ServerQuerySettings, StaticHost, TlsFiles,
 };
 use crate::template::{Template, vlan_of};
 use ops_config_file::{ConfigValue, InvalidFile, Problems, Section, parse, value};
+use rustls::pki_types::ServerName;
 use server_guard::Ipv6Prefix;
 use server_requestor::Dialect;
 use server_wire::BOOTP_PORT_SERVER;
 use server_wire::v6::PORT_SERVER;
+use std::collections::{HashMap, HashSet};
 use std::net::{Ipv4Addr, SocketAddrV4, SocketAddrV6};
 use std::path::PathBuf;
 
@@ -113,8 +115,9 @@ fn read(mut root: Section<'_>) -> Option<ConcentratorSettings> {
     }
     let interfaces = interfaces.map(|list| read_interfaces(&list, relay.as_ref()));
     let interfaces = interfaces.unwrap_or_default();
+    let positions = interfaces.iter().map(|it| it.name.as_str()).zip(0..).collect();
     let static_hosts = root.take("static").map(|list| {
-        list.items().iter().filter_map(|item| read_static(item.section()?, &interfaces)).collect()
+        list.items().iter().filter_map(|item| read_static(item.section()?, &positions)).collect()
     });
     let (static_hosts, static_hosts6) = by_family(static_hosts.unwrap_or_default());
     let guard = root
@@ -160,13 +163,7 @@ fn read_relay(mut section: Section<'_>) -> Option<Relay> {
             }
             servers
         });
-    let state_dir = section.take("state_dir").and_then(|item| {
-        let path = PathBuf::from(item.text()?);
-        if path.is_relative() {
-            item.fail(format!("must be an absolute path, such as \"{STATE_DIR}\""));
-        }
-        Some(path)
-    });
+    let state_dir = section.take("state_dir").and_then(|item| absolute_path(&item, STATE_DIR));
     let address = section.take("address").and_then(|item| item.parse(unicast));
     let source_port = section.take("source_port").and_then(|item| item.integer(1..=65_535));
     let overrides = section.take("server_id_override").and_then(|item| item.boolean());
@@ -214,11 +211,11 @@ fn unicast(text: &str) -> Result<Ipv4Addr, String> {
 }
 
 fn read_interfaces(list: &ConfigValue<'_>, relay: Option<&Relay>) -> Vec<AccessInterface> {
-    let mut interfaces: Vec<AccessInterface> = Vec::new();
+    let (mut interfaces, mut names) = (Vec::new(), HashSet::new());
     for item in list.items() {
         let Some(section) = item.section() else { continue };
         let Some(interface) = read_interface(section, relay) else { continue };
-        if interfaces.iter().any(|other| other.name == interface.name) {
+        if !names.insert(interface.name.clone()) {
             item.fail(format!("{} is listed twice", interface.name));
         }
         if interface.circuit_id.has_vlan() && vlan_of(&interface.name).is_none() {
@@ -349,13 +346,13 @@ fn network(text: &str) -> Result<AttachedNetwork, String> {
 
 fn read_static(
     mut section: Section<'_>,
-    interfaces: &[AccessInterface],
+    positions: &HashMap<&str, usize>,
 ) -> Option<Either<StaticHost, StaticHost<Ipv6Prefix>>> {
     let interface =
         section.need("interface", "specify the name of one of the configured interfaces");
     let interface = interface.and_then(|item| {
         item.parse(|text| {
-            let found = interfaces.iter().position(|interface| interface.name == text);
+            let found = positions.get(text).copied();
             found.ok_or_else(|| format!("there is no [[interface]] named `{text}`"))
         })
     });
@@ -404,6 +401,7 @@ fn usual_leasequery() -> ServerQuerySettings {
         tcp_port6: PORT_SERVER,
         dialect: Dialect::Rfc,
         secret: None,
+        tls: None,
     }
 }
 
@@ -421,6 +419,10 @@ fn read_leasequery(mut section: Section<'_>) -> ServerQuerySettings {
         })
     });
     let secret = read_secret(&mut section);
+    let tls = section.section("tls").and_then(read_tls);
+    if tls.is_some() && tcp == Some(false) {
+        section.fail("tls", "protects only TCP connections; remove this section or `tcp = false`");
+    }
     section.finish();
     ServerQuerySettings {
         tcp: tcp.unwrap_or(true),
@@ -429,6 +431,7 @@ fn read_leasequery(mut section: Section<'_>) -> ServerQuerySettings {
         tcp_port6: tcp_port6.map_or(PORT_SERVER, |port| port as u16),
         dialect: dialect.unwrap_or_default(),
         secret,
+        tls,
     }
 }
 
@@ -441,13 +444,33 @@ fn read_secret(section: &mut Section<'_>) -> Option<SecretFile> {
         ),
         None => section.take("secret_file"),
     }?;
-    let path = PathBuf::from(file.text()?);
-    if path.is_relative() {
-        file.fail("must be an absolute path, such as \"/etc/leasehold/relay.secret\"");
-    }
+    let path = absolute_path(&file, "/etc/leasehold/relay.secret")?;
     // The bounds are those of 32 bits.
     let id = id.and_then(|item| item.integer(0..=u32::MAX.into())).map(|id| id as u32);
     Some(SecretFile { path, id })
+}
+
+fn read_tls(mut section: Section<'_>) -> Option<TlsFiles> {
+    let [ca, certificate, key] = ["ca", "certificate", "key"].map(|key| {
+        let item = section.need(key, "specify the path of a PEM file")?;
+        absolute_path(&item, &format!("/etc/leasehold/relay-{key}.pem"))
+    });
+    let server_name = section.take("server_name").and_then(|item| {
+        item.parse(|text| {
+            ServerName::try_from(text.to_owned())
+                .map_err(|_| format!("`{text}` is not a DNS name or an IP address"))
+        })
+    });
+    section.finish();
+    Some(TlsFiles { ca: ca?, certificate: certificate?, key: key?, server_name })
+}
+
+fn absolute_path(item: &ConfigValue<'_>, example: &str) -> Option<PathBuf> {
+    let path = PathBuf::from(item.text()?);
+    if path.is_relative() {
+        item.fail(format!("must be an absolute path, such as \"{example}\""));
+    }
+    Some(path)
 }
 
 fn usual_log() -> LogSettings {

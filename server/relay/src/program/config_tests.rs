@@ -141,3 +141,21 @@ fn each_family_is_guarded_only_if_it_has_servers() {
         assert!(problem.contains(expected), "{problem}");
     }
 }
+
+#[test]
+fn tls_needs_three_usable_files_and_tcp() {
+    let read = |more: &str| settings("relay.toml", &format!("{SMALL}[leasequery]\n{more}"));
+    let files = "tls.ca = '/dev/null'\ntls.certificate = '/b'\n";
+    for (more, problem) in [
+        ("", "leasequery.tls.key"),
+        ("tls.key = 'c'", "must be an absolute path"),
+        ("tls.key = '/c'\ntls.server_name = 'a b'", "not a DNS name"),
+        ("tls.key = '/c'\ntcp = false", "protects only TCP"),
+    ] {
+        let error = read(&format!("{files}{more}")).expect_err(more).to_string();
+        assert!(error.contains(problem), "{error}");
+    }
+    let valid = read(&format!("{files}tls.key = '/c'")).expect("valid").leasequery;
+    let error = crate::program::credentials::Credentials::read(&valid).err().expect("no CA");
+    assert_eq!(error.to_string(), "leasequery.tls.ca: cannot use /dev/null: no certificate found");
+}

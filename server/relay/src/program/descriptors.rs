@@ -5,10 +5,10 @@ use crate::vpns::Vpns;
 use anyhow::{Context, Result, ensure};
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 
-/// A packet socket, and its duplicate for the event loop.
-const PER_INTERFACE4: usize = 2;
+/// A packet socket.
+const PER_INTERFACE4: usize = 1;
 /// The same, and a socket for the multicast membership.
-const PER_INTERFACE6: usize = 3;
+const PER_INTERFACE6: usize = 2;
 /// A netlink socket for the guard table of each family.
 const PER_VPN: usize = 2;
 /// Server sockets, leasequery connections, commands, metrics and state files.

@@ -99,6 +99,18 @@ pub const EVENTS: &[(&str, &str)] = &[
          until the relay agent reopens the socket. The next attempt is made within 5 seconds.",
     ),
     (
+        "interface_unsupported",
+        "Clients on this interface are not being served, because it is neither Ethernet nor \
+         point-to-point, or because one of its settings requires Ethernet. The log message names \
+         the setting.",
+    ),
+    (
+        "server_receive_failed",
+        "The relay agent could not read from the socket on which the servers reply, so replies may \
+         be delayed or lost. It retries automatically. If the event repeats, restart the relay \
+         agent.",
+    ),
+    (
         "connection_not_accepted",
         "The control socket or the metrics port cannot accept connections, so commands or scrapes \
          time out. If the error is \"Too many open files\", raise `LimitNOFILE=`.",

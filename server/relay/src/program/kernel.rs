@@ -5,12 +5,19 @@
 //! kernel refuses a transaction, all packets are permitted until it accepts one, so that
 //! subscribers keep their service.
 
-use crate::settings::GuardMode;
+use crate::program::access::Access;
+use crate::program::device::Sockets;
+use crate::program::filters::{Filters, Guarded, Site};
+use crate::program::survey::Survey;
+use crate::settings::{AccessInterface, GuardMode};
+use crate::tracking::Family;
 use crate::vpns::VpnIndex;
-use server_guard::{GuardError, GuardedInterface, InterfaceName};
+use server_guard::{GuardError, GuardTable, PacketSource};
+use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
+use tokio::sync::oneshot;
 
 /// The most subscribers of one VPN.
 pub(crate) const SUBSCRIBERS_MAX: u32 = 262_144;
@@ -20,37 +27,55 @@ const CHANGES_MAX: usize = 4_000;
 const RETRY_EVERY: Duration = Duration::from_secs(10);
 
 /// The filter and the routes of one address family in the kernel.
-pub(crate) trait Tables: Send + 'static {
-    /// The facts about this machine and its servers that the rules need.
-    type Site: Send;
-    type Change: Send;
-    type Reply: Send;
-    type Counters: Send;
+pub(crate) trait Forwarding:
+    Family<Address: Send + Sync, Change: Send, Reply: Send> + Sized
+{
+    type Guard: GuardTable;
+    type Routes: Send;
+    /// The name of the nftables table of the global VPN. The names of all others begin with it.
+    const TABLE: &str;
+    /// The group of the packets that the kernel reports.
+    const LOG_GROUP: u16;
 
-    /// Replaces everything. If `is_open`, all packets pass. Only the filter causes errors.
-    fn load(
-        &mut self,
-        site: Self::Site,
-        all: &[Self::Change],
-        is_open: bool,
-    ) -> Result<(), GuardError>;
-    fn change(&mut self, changes: &[Self::Change]) -> Result<(), GuardError>;
-    fn send(&self, reply: Self::Reply);
-    /// Permits all packets, or filters them again.
-    fn set_open(&mut self, is_open: bool);
-    fn counters(&mut self) -> Self::Counters;
+    fn mode(interface: &AccessInterface) -> GuardMode;
+    fn ruleset(site: Site<'_>) -> <Self::Guard as GuardTable>::Ruleset;
+    /// Returns the source that a change permits (true) or refuses (false).
+    fn source(
+        access: &Access,
+        change: &Self::Change,
+    ) -> Option<(VpnIndex, PacketSource<Guarded<Self>>, bool)>;
+
+    fn open_routes(access: Arc<Access>) -> Result<Self::Routes, GuardError>;
+    /// Adds the missing routes and neighbour entries, and removes all others of ours.
+    fn load_routes(routes: &mut Self::Routes, survey: &Survey, all: &[Self::Change]);
+    fn change_routes(routes: &mut Self::Routes, changes: &[Self::Change]);
+    fn remove_routes() -> Result<(), GuardError>;
+
+    /// Sends a reply. If it is lost, the client sends its message again.
+    fn send(sockets: &Sockets<Self::Address>, reply: Self::Reply);
+}
+
+/// The extent to which the nftables tables are loaded.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Reload {
+    /// Recreate them, because their content is unknown.
+    Everything,
+    /// Send only what has changed since the last load.
+    Differences,
 }
 
 /// Work for the thread.
-pub(crate) enum Job<T: Tables> {
-    /// Make the tables again, with all subscribers.
-    Load { site: T::Site, all: Vec<T::Change> },
+pub(crate) enum Job<F: Forwarding> {
+    /// Load the tables and routes, with all subscribers.
+    Load { survey: Arc<Survey>, all: Vec<F::Change>, reload: Reload },
     /// Change the permitted hosts, then send these replies.
-    Change { changes: Vec<T::Change>, replies: Vec<T::Reply> },
+    Change { changes: Vec<F::Change>, replies: Vec<F::Reply> },
     /// Permit all packets, or filter them again.
     SetOpen(bool),
     /// Return the counters.
-    Count(tokio::sync::oneshot::Sender<T::Counters>),
+    Count(oneshot::Sender<[u64; 5]>),
+    /// Confirm that all earlier jobs are done.
+    Confirm(oneshot::Sender<()>),
     /// End the thread.
     Stop,
 }
@@ -66,61 +91,37 @@ pub(crate) enum KernelNotice {
     Loaded,
 }
 
-/// An access interface as the kernel knows it.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct KernelInterface {
-    pub(crate) name: InterfaceName,
-    pub(crate) vpn: VpnIndex,
-    pub(crate) mode: GuardMode,
-    pub(crate) trusts_option_82: bool,
-    /// True if the kernel gets the hardware addresses of its subscribers, and does not use ARP.
-    pub(crate) has_neighbours: bool,
-}
-
-/// Returns the interfaces in the table of a VPN.
-pub(crate) fn guarded(
-    interfaces: &[KernelInterface],
-    vpn: VpnIndex,
-    is_open: bool,
-) -> Vec<GuardedInterface> {
-    let interfaces = interfaces.iter().filter(|one| one.vpn == vpn && one.mode != GuardMode::Off);
-    let interfaces = interfaces.map(|interface| GuardedInterface {
-        name: interface.name,
-        may_set_giaddr: interface.trusts_option_82,
-        learns: interface.mode == GuardMode::Learn || is_open,
-    });
-    interfaces.collect()
-}
-
 /// The handle of the thread.
-pub(crate) struct Kernel<T: Tables> {
-    jobs: Sender<Job<T>>,
+pub(crate) struct Kernel<F: Forwarding> {
+    jobs: Sender<Job<F>>,
     thread: Option<JoinHandle<()>>,
 }
 
-impl<T: Tables> Kernel<T> {
+impl<F: Forwarding> Kernel<F> {
     /// Starts the thread. `notify` is called in it.
     pub(crate) fn start(
-        tables: T,
+        filters: Filters<F>,
+        routes: F::Routes,
+        sockets: Arc<Sockets<F::Address>>,
         notify: impl Fn(KernelNotice) + Send + 'static,
     ) -> std::io::Result<Self> {
         let (jobs, received) = channel();
         let notify = Box::new(notify);
         let (is_open, retry_at) = (false, None);
-        let mut work = Work { tables, notify, is_open, retry_at };
+        let mut work = Work { filters, routes, sockets, notify, is_open, retry_at };
         let thread = thread::Builder::new().name("kernel".to_owned());
         let thread = thread.spawn(move || work.run(&received))?;
         Ok(Kernel { jobs, thread: Some(thread) })
     }
 
     /// Sends a job to the thread.
-    pub(crate) fn send(&self, job: Job<T>) {
+    pub(crate) fn send(&self, job: Job<F>) {
         // The thread ends only with the program.
         let _ = self.jobs.send(job);
     }
 }
 
-impl<T: Tables> Drop for Kernel<T> {
+impl<F: Forwarding> Drop for Kernel<F> {
     fn drop(&mut self) {
         self.send(Job::Stop);
         if let Some(thread) = self.thread.take() {
@@ -130,8 +131,10 @@ impl<T: Tables> Drop for Kernel<T> {
     }
 }
 
-struct Work<T> {
-    tables: T,
+struct Work<F: Forwarding> {
+    filters: Filters<F>,
+    routes: F::Routes,
+    sockets: Arc<Sockets<F::Address>>,
     notify: Box<dyn Fn(KernelNotice) + Send>,
     /// All packets are permitted, because no server has answered yet.
     is_open: bool,
@@ -140,8 +143,8 @@ struct Work<T> {
     retry_at: Option<Instant>,
 }
 
-impl<T: Tables> Work<T> {
-    fn run(&mut self, jobs: &Receiver<Job<T>>) {
+impl<F: Forwarding> Work<F> {
+    fn run(&mut self, jobs: &Receiver<Job<F>>) {
         loop {
             let job = match self.retry_at {
                 None => jobs.recv().ok(),
@@ -161,23 +164,21 @@ impl<T: Tables> Work<T> {
                     Job::Change { changes, replies } => {
                         self.change_together(changes, replies, jobs)
                     }
-                    Job::Load { site, all } => {
-                        match self.tables.load(site, &all, self.is_open) {
-                            Err(error) => self.refused(&error),
-                            Ok(()) => {
-                                self.retry_at = None;
-                                (self.notify)(KernelNotice::Loaded);
-                            }
-                        }
+                    Job::Load { survey, all, reload } => {
+                        self.load(&survey, &all, reload);
                         None
                     }
                     Job::SetOpen(is_open) => {
                         self.is_open = is_open;
-                        self.tables.set_open(is_open || self.retry_at.is_some());
+                        self.filters.set_open(is_open || self.retry_at.is_some());
                         None
                     }
                     Job::Count(answer) => {
-                        let _ = answer.send(self.tables.counters());
+                        let _ = answer.send(self.filters.refused());
+                        None
+                    }
+                    Job::Confirm(answer) => {
+                        let _ = answer.send(());
                         None
                     }
                     Job::Stop => return,
@@ -190,13 +191,26 @@ impl<T: Tables> Work<T> {
         }
     }
 
+    fn load(&mut self, survey: &Arc<Survey>, all: &[F::Change], reload: Reload) {
+        // Only new tables close a guard that an error has opened.
+        let reload = if self.retry_at.is_some() { Reload::Everything } else { reload };
+        match self.filters.load(survey, all, reload, self.is_open) {
+            Err(error) => self.refused(&error),
+            Ok(()) => {
+                self.retry_at = None;
+                (self.notify)(KernelNotice::Loaded);
+            }
+        }
+        F::load_routes(&mut self.routes, survey, all);
+    }
+
     /// Makes one transaction of all waiting changes. Returns the job that came after them.
     fn change_together(
         &mut self,
-        mut changes: Vec<T::Change>,
-        mut replies: Vec<T::Reply>,
-        jobs: &Receiver<Job<T>>,
-    ) -> Option<Job<T>> {
+        mut changes: Vec<F::Change>,
+        mut replies: Vec<F::Reply>,
+        jobs: &Receiver<Job<F>>,
+    ) -> Option<Job<F>> {
         let mut next = None;
         while changes.len() < CHANGES_MAX && next.is_none() {
             match jobs.try_recv() {
@@ -208,11 +222,12 @@ impl<T: Tables> Work<T> {
                 Err(_) => break,
             }
         }
-        if let Err(error) = self.tables.change(&changes) {
+        if let Err(error) = self.filters.change(&changes) {
             self.refused(&error);
         }
+        F::change_routes(&mut self.routes, &changes);
         for reply in replies {
-            self.tables.send(reply);
+            F::send(&self.sockets, reply);
         }
         next
     }
@@ -220,7 +235,7 @@ impl<T: Tables> Work<T> {
     fn refused(&mut self, error: &GuardError) {
         let is_new = self.retry_at.is_none();
         self.retry_at = Some(Instant::now() + RETRY_EVERY);
-        self.tables.set_open(true);
+        self.filters.set_open(true);
         if is_new {
             (self.notify)(KernelNotice::Refused(error.to_string()));
         }

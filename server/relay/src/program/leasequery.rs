@@ -7,21 +7,21 @@
 
 use crate::boot_time::BootTime;
 use crate::program::clock::boot_time;
-use crate::program::device::Device;
+use crate::program::device::{Relaying, SharedDevice};
+use crate::program::querying::{Origin, Scope, Server, WireRecord};
+use crate::program::supervisor::Supervisor;
 use crate::tracking::{COMPARE_EVERY, Event};
-use crate::v4::subscribers::SubscriberAddress;
 use server_requestor::{
-    ConnectionNotice, Plan, Protocol, Query, QueryEvent, QueryFormat, QueryKey, QueryMode,
-    QueryOutcome, QueryVpn, Record, ServerReport, collect, follow,
+    ConnectionNotice, Plan, Protocol, QueryEvent, QueryMode, QueryOutcome, RequestorError,
+    ServerReport, TlsSettings, collect, follow,
 };
 use std::cell::{Cell, RefCell};
 use std::collections::HashSet;
 use std::hash::Hash;
-use std::net::SocketAddrV4;
 use std::rc::Rc;
 use std::time::Duration;
 use tokio::sync::Notify;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 /// The time that the connection for changes has before the first query for everything.
 const CONNECT_FIRST: Duration = Duration::from_millis(200);
@@ -29,50 +29,8 @@ const CONNECT_FIRST: Duration = Duration::from_millis(200);
 /// longest.
 const RETRY_FIRST: Duration = Duration::from_secs(1);
 const RETRY_MAX: Duration = Duration::from_secs(60);
-
-/// The purpose of queries over TCP.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Scope {
-    /// All changes. It has one plan.
-    Changes,
-    /// The leases behind this device. Only the first plan must succeed.
-    Own,
-    /// The leases of a device that this one may have replaced.
-    Predecessor,
-}
-
-/// A step of the recovery. The variants mean the same as those of [`Event`].
-pub(crate) enum Progress<K> {
-    AllRecordsReceived,
-    NamedBySome(Vec<K>),
-    NoBulkLeasequery,
-    Followed(bool),
-}
-
-/// The device of one address family, as a requestor.
-pub(crate) trait Requestor<F: Protocol>: 'static {
-    /// An address or a prefix in its VPN.
-    type Key: Copy + Eq + Hash;
-
-    /// Returns one plan for each connection.
-    fn plans(&self, server: F::Server, scope: Scope) -> Vec<Plan<F>>;
-    /// Adds records to the table, and returns their keys.
-    fn take_records(
-        &mut self,
-        server: F::Server,
-        scope: Scope,
-        records: &[F::Record],
-    ) -> Vec<Self::Key>;
-    fn progress(&mut self, progress: Progress<Self::Key>);
-    /// Returns the leases that a server should have `named`, after its answer `before`.
-    fn missing(
-        &self,
-        named: &HashSet<Self::Key>,
-        before: &(BootTime, HashSet<Self::Key>),
-    ) -> Vec<Self::Key>;
-    /// Returns the signal that ends the pauses between bulk leasequeries.
-    fn ask_again(&self) -> Rc<Notify>;
-}
+/// The shortest time after which a successful query for everything is repeated on request.
+const REPEAT_AFTER: Duration = Duration::from_secs(5);
 
 /// The combined state of all servers.
 #[derive(Debug)]
@@ -95,46 +53,107 @@ impl<K: Copy + Eq + Hash> ServerStates<K> {
     }
 }
 
-/// Queries these servers until the program ends, if `tcp` permits it.
-pub(crate) fn start<F: Protocol>(
-    device: &Rc<RefCell<impl Requestor<F>>>,
-    servers: &[F::Server],
-    tcp: bool,
-) {
-    if !tcp {
-        return device.borrow_mut().progress(Progress::NoBulkLeasequery);
+/// The connections to one server.
+struct Session<F: Relaying> {
+    device: SharedDevice<F>,
+    states: Rc<ServerStates<F::Key>>,
+    position: usize,
+    server: Server<F>,
+    tls: Option<TlsSettings>,
+    /// Signals that the connection for changes has been established.
+    connected: Notify,
+}
+
+impl<F: Relaying> Session<F> {
+    /// Returns one plan for each connection.
+    fn plans(&self, scope: Scope) -> Vec<Plan<F::Format>> {
+        let device = self.device.borrow();
+        let (server, format) = F::over_tcp(&device.tracker, self.server);
+        let mode = if scope == Scope::Changes { QueryMode::Active } else { QueryMode::Bulk };
+        let plan = |query| {
+            let mut plan = Plan::with_format(mode, &[server], vec![query], format.clone());
+            plan.tcp.tls = self.tls.clone();
+            plan
+        };
+        F::tcp_queries(&device.tracker, scope, device.is_new).into_iter().map(plan).collect()
     }
-    let (followed, failed, named) = Default::default();
+
+    /// Adds records to the table, and returns their keys.
+    fn take_records(&self, scope: Scope, records: &[WireRecord<F>]) -> Vec<F::Key> {
+        let mut device = self.device.borrow_mut();
+        if scope != Scope::Changes {
+            device.record_answer(self.server.into());
+        }
+        let origin = Origin {
+            server: self.position,
+            asked: None,
+            may_be_inherited: scope == Scope::Predecessor,
+        };
+        let records = F::convert(&device.tracker, origin, records);
+        let keys = records.iter().filter_map(F::local_key).collect();
+        device.handle(Event::Records(records));
+        keys
+    }
+}
+
+/// Queries all servers until the program ends, if relay.toml permits TCP.
+pub(crate) fn start<F: Relaying>(
+    device: &SharedDevice<F>,
+    tls: Option<&TlsSettings>,
+    supervisor: &mut Supervisor,
+) {
+    let settings = device.borrow().tracker.settings.clone();
+    if !settings.leasequery.tcp {
+        return device.borrow_mut().handle(Event::NoBulkLeasequery);
+    }
+    let (servers, (followed, failed, named)) = (F::servers(&settings), Default::default());
     let states = Rc::new(ServerStates { servers_len: servers.len(), followed, failed, named });
-    for &server in servers {
-        let (device, states) = (Rc::clone(device), Rc::clone(&states));
-        tokio::task::spawn_local(async move {
-            let connected = Notify::new();
-            let following = follow_changes(&device, &states, server, &connected);
-            tokio::join!(following, fetch_all(&device, &states, server, &connected));
+    for (position, &server) in servers.iter().enumerate() {
+        let (device, states, connected) = (Rc::clone(device), Rc::clone(&states), Notify::new());
+        let session = Session { device, states, position, server, tls: tls.cloned(), connected };
+        supervisor.spawn("leasequery", async move {
+            tokio::join!(keep_following(&session), fetch_all(&session));
         });
     }
 }
 
-async fn follow_changes<F: Protocol, D: Requestor<F>>(
-    device: &RefCell<D>,
-    states: &ServerStates<D::Key>,
-    server: F::Server,
-    connected: &Notify,
-) {
-    let Some(plan) = device.borrow().plans(server, Scope::Changes).pop() else { return };
+/// Follows a server until it refuses the query. Other failures can pass: a server may be stopped
+/// during the TLS handshake, or get a new certificate.
+async fn keep_following<F: Relaying>(session: &Session<F>) {
+    let mut reported = None;
+    while let Some(error) = follow_changes(session).await {
+        let text = describe(&error);
+        if reported.as_ref() != Some(&text) {
+            tracing::info!(
+                event = "changes_not_followed",
+                server = %session.server,
+                error = text,
+                "active leasequery is unavailable on this server; unless another server provides \
+                 it, the relay agent will poll for lease changes every 45 seconds"
+            );
+        }
+        if matches!(error, RequestorError::Refused { .. }) {
+            return;
+        }
+        reported = Some(text);
+        sleep(RETRY_MAX).await;
+    }
+}
+
+/// Returns the error after which the requestor gave up.
+async fn follow_changes<F: Relaying>(session: &Session<F>) -> Option<RequestorError> {
+    let Session { device, states, connected, .. } = session;
+    let plan = session.plans(Scope::Changes).pop()?;
     let is_followed = Cell::new(false);
     let set_followed = |now: bool| {
         if is_followed.replace(now) != now {
             let count = if now { states.followed.get() + 1 } else { states.followed.get() - 1 };
             states.followed.set(count);
-            device.borrow_mut().progress(Progress::Followed(count > 0));
+            device.borrow_mut().handle(Event::Followed(count > 0));
         }
     };
     let ended = follow(&plan, |event| match event {
-        QueryEvent::Records(records) => {
-            drop(device.borrow_mut().take_records(server, Scope::Changes, &records))
-        }
+        QueryEvent::Records(records) => drop(session.take_records(Scope::Changes, &records)),
         QueryEvent::Notice(_, ConnectionNotice::Connected { .. }) => {
             set_followed(true);
             connected.notify_one();
@@ -144,49 +163,36 @@ async fn follow_changes<F: Protocol, D: Requestor<F>>(
     });
     let ended = ended.await;
     set_followed(false);
-    let error = ended.ok().and_then(|reports| reports.into_iter().next()?.error);
-    let error = error.map(|error| error.to_string());
-    tracing::info!(
-        event = "changes_not_followed",
-        %server,
-        error,
-        "active leasequery is unavailable on this server (disabled, not permitted or not \
-         supported); unless another server provides it, the relay agent will poll for lease \
-         changes every 45 seconds"
-    );
+    ended.map_or_else(Some, |reports| reports.into_iter().next()?.error)
 }
 
-async fn fetch_all<F: Protocol, D: Requestor<F>>(
-    device: &RefCell<D>,
-    states: &ServerStates<D::Key>,
-    server: F::Server,
-    connected: &Notify,
-) {
+async fn fetch_all<F: Relaying>(session: &Session<F>) {
+    let Session { device, states, server, connected, .. } = session;
     let _ = timeout(CONNECT_FIRST, connected.notified()).await;
-    let ask_again = device.borrow().ask_again();
+    let ask_again = Rc::clone(&device.borrow().ask_again);
     let mut retry = RETRY_FIRST;
     let mut has_failed = false;
     // The time and the result of the last query that succeeded.
-    let mut before: Option<(BootTime, HashSet<D::Key>)> = None;
+    let mut before: Option<(BootTime, HashSet<F::Key>)> = None;
     loop {
         let (asked_at, is_due) = (boot_time(), ask_again.notified());
-        match fetch(device, server, Scope::Own).await {
+        match fetch(session, Scope::Own).await {
             Ok(named) => {
                 if std::mem::take(&mut has_failed) {
                     states.failed.set(states.failed.get() - 1);
                 }
-                device.borrow_mut().progress(Progress::AllRecordsReceived);
+                device.borrow_mut().handle(Event::AllRecordsReceived);
                 // A lease that has ended at a server is missing from its next answer.
                 let addresses = match &before {
                     None => states.named_by_some(named.clone()),
-                    Some(before) => device.borrow().missing(&named, before),
+                    Some((at, before)) => device.borrow().tracker.missing(&named, before, *at),
                 };
                 let is_first = before.replace((asked_at, named)).is_none();
-                device.borrow_mut().progress(Progress::NamedBySome(addresses));
+                device.borrow_mut().handle(Event::NamedBySome(addresses));
                 retry = RETRY_FIRST;
                 if is_first {
                     // If a server does not support this query, single addresses are queried.
-                    let _ = fetch(device, server, Scope::Predecessor).await;
+                    let _ = fetch(session, Scope::Predecessor).await;
                 }
                 // While a connection reports changes, a new query for everything is needed only
                 // after the connection was lost.
@@ -197,7 +203,8 @@ async fn fetch_all<F: Protocol, D: Requestor<F>>(
                 };
                 tokio::select! {
                     () = pause => {}
-                    () = is_due => {}
+                    // Flapping links must not cause an unbroken series of bulk leasequeries.
+                    () = is_due => sleep(asked_at.plus(REPEAT_AFTER).since(boot_time())).await,
                 }
             }
             Err(error) => {
@@ -211,7 +218,7 @@ async fn fetch_all<F: Protocol, D: Requestor<F>>(
                          a separate leasequery for each address"
                     );
                     if states.failed.get() == states.servers_len {
-                        device.borrow_mut().progress(Progress::NoBulkLeasequery);
+                        device.borrow_mut().handle(Event::NoBulkLeasequery);
                     }
                 }
                 tokio::select! {
@@ -225,18 +232,12 @@ async fn fetch_all<F: Protocol, D: Requestor<F>>(
 }
 
 /// Gets all records of a scope, and returns their keys. The error is a text for the log.
-async fn fetch<F: Protocol, D: Requestor<F>>(
-    device: &RefCell<D>,
-    server: F::Server,
-    scope: Scope,
-) -> Result<HashSet<D::Key>, String> {
-    let plans = device.borrow().plans(server, scope);
+async fn fetch<F: Relaying>(session: &Session<F>, scope: Scope) -> Result<HashSet<F::Key>, String> {
+    let plans = session.plans(scope);
     let mut named = HashSet::new();
     for (position, plan) in plans.into_iter().enumerate() {
-        let result = run_plan(plan, |records| {
-            named.extend(device.borrow_mut().take_records(server, scope, records))
-        })
-        .await;
+        let result =
+            run_plan(plan, |records| named.extend(session.take_records(scope, records))).await;
         if position == 0 {
             result?;
         }
@@ -256,7 +257,7 @@ async fn run_plan<F: Protocol>(
     });
     let collected = collected.await.map_err(|error| error.to_string())?;
     match collected.reports.into_iter().next() {
-        Some(ServerReport { error: Some(error), .. }) => Err(error.to_string()),
+        Some(ServerReport { error: Some(error), .. }) => Err(describe(&error)),
         Some(ServerReport { outcomes, .. }) => match outcomes.into_iter().next().flatten() {
             Some(QueryOutcome::Refused(status)) => {
                 Err(format!("the server refused the query: {status}"))
@@ -267,57 +268,12 @@ async fn run_plan<F: Protocol>(
     }
 }
 
-impl Requestor<QueryFormat> for Device {
-    type Key = SubscriberAddress;
-
-    fn plans(&self, server: SocketAddrV4, scope: Scope) -> Vec<Plan> {
-        let (mode, key) = match scope {
-            Scope::Changes => (QueryMode::Active, QueryKey::Everything),
-            Scope::Own => {
-                (QueryMode::Bulk, QueryKey::RelayId(self.concentrator.agent.relay_id().to_vec()))
-            }
-            // No server has leases with a new relay-id.
-            Scope::Predecessor if self.is_new => (QueryMode::Bulk, QueryKey::Everything),
-            Scope::Predecessor => return Vec::new(),
-        };
-        let server = SocketAddrV4::new(*server.ip(), self.settings.leasequery.tcp_port);
-        let has_vpns = self.concentrator.vpns.all().count() > 1;
-        let vpn = if has_vpns { QueryVpn::All } else { QueryVpn::Global };
-        let mut plan = Plan::new(mode, &[server], vec![Query { vpn, ..Query::from(key) }]);
-        plan.format.dialect = self.settings.leasequery.dialect;
-        vec![plan]
-    }
-
-    fn take_records(
-        &mut self,
-        server: SocketAddrV4,
-        scope: Scope,
-        records: &[Record],
-    ) -> Vec<Self::Key> {
-        if scope != Scope::Changes {
-            self.record_answer(server);
+/// Returns the text of an error, with advice about relay.toml in place of command line flags.
+fn describe(error: &RequestorError) -> String {
+    match error {
+        RequestorError::Tls { source, .. } => {
+            format!("the TLS handshake failed: {source}; check [leasequery.tls] in relay.toml")
         }
-        self.records(server, records, scope == Scope::Predecessor)
-    }
-
-    fn progress(&mut self, progress: Progress<Self::Key>) {
-        self.handle(match progress {
-            Progress::AllRecordsReceived => Event::AllRecordsReceived,
-            Progress::NamedBySome(addresses) => Event::NamedBySome(addresses),
-            Progress::NoBulkLeasequery => Event::NoBulkLeasequery,
-            Progress::Followed(is_followed) => Event::Followed(is_followed),
-        });
-    }
-
-    fn missing(
-        &self,
-        named: &HashSet<Self::Key>,
-        (at, before): &(BootTime, HashSet<Self::Key>),
-    ) -> Vec<Self::Key> {
-        self.concentrator.missing(named, before, *at)
-    }
-
-    fn ask_again(&self) -> Rc<Notify> {
-        Rc::clone(&self.server_is_back)
+        _ => error.to_string(),
     }
 }

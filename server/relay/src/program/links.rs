@@ -1,204 +1,149 @@
-//! Follows the access interfaces: their addresses, and whether they exist.
+//! Follows the access interfaces: opens and closes their sockets, and repairs the kernel's tables.
 
 use crate::program::access_socket::AccessSocket;
 use crate::program::access_sockets::OpenSocket;
-use crate::program::clock::boot_time;
-use crate::program::device::Device;
-use crate::program::tasks::{Relay, receive};
-use crate::program::v6;
-use crate::settings::{AttachedNetwork, ConcentratorSettings, InterfaceIndex};
-use crate::tracking::{Event, Sender};
-use crate::v4::agent::LinkAddresses;
-use crate::v4::concentrator::Request;
+use crate::program::device::{Relaying, SharedDevice};
+use crate::program::kernel::{Job, Reload};
+use crate::program::survey::{LinkUpdate, Survey};
+use crate::program::tasks::receive;
+use crate::settings::{AccessInterface, ConcentratorSettings, GuardMode, InterfaceIndex};
+use crate::tracking::Family;
 use nix::errno::Errno;
-use server_guard::{GuardError, Vlan};
-use server_link::{Interface, Wanted, frame, interfaces};
-use server_wire::{BOOTP_PORT_CLIENT, Message, MessageType};
-use std::cell::RefCell;
-use std::collections::BTreeSet;
+use server_link::{ChangedInterfaces, Interface, Wanted};
 use std::io;
-use std::net::Ipv4Addr;
 use std::rc::Rc;
 use std::sync::Arc;
+use tokio::task::{spawn_local, yield_now};
 
-/// Compares the interfaces of the system with those that are open, and opens, closes or changes
-/// them.
-pub(crate) fn update(device: &Rc<RefCell<Device>>) -> io::Result<()> {
-    let found = interfaces()?;
-    let settings = Arc::clone(&device.borrow().settings);
-    let vlans = vlans_of(&settings).map_err(io::Error::other)?;
-    if let Some(device) = &device.borrow().ipv6 {
-        v6::links::update(device, &found, &vlans);
+/// The number of interfaces after which an update lets packets be relayed.
+const YIELD_EVERY: u16 = 64;
+
+/// The view that one address family has of an access interface.
+pub(crate) trait Linking: Family<Link: PartialEq> {
+    const WANTED: Wanted;
+
+    fn link(
+        settings: &ConcentratorSettings,
+        survey: &Survey,
+        interface: InterfaceIndex,
+    ) -> Self::Link;
+    /// Returns the source address of replies. Without one, the interface cannot be served.
+    fn reply_source(
+        settings: &ConcentratorSettings,
+        interface: InterfaceIndex,
+        state: &Interface,
+    ) -> Option<Self::Address>;
+    fn came_up(settings: &ConcentratorSettings, name: &str, source: Self::Address);
+    fn went_down(name: &str);
+}
+
+/// Returns why an interface of this type cannot be served with these settings.
+pub(crate) fn unsupported(
+    settings: &ConcentratorSettings,
+    interface: InterfaceIndex,
+    state: &Interface,
+) -> Option<&'static str> {
+    let AccessInterface { guard, ipv6, circuit_id, remote_id, .. } = settings.interface(interface);
+    if state.is_ethernet {
+        None
+    } else if !state.is_point_to_point {
+        Some("only Ethernet and point-to-point interfaces are supported")
+    } else if [*guard, ipv6.guard].contains(&GuardMode::Filter) {
+        Some("source guard requires Ethernet; set guard = \"off\" and remove guard6")
+    } else if remote_id.iter().chain([circuit_id]).any(|id| id.differs_by_client()) {
+        Some("{client-mac} requires Ethernet; use {interface} in circuit_id and remote_id")
+    } else {
+        None
     }
-    if !settings.has_ipv4() {
+}
+
+/// Applies a survey.
+// [Z-20] No lease ends with its link. The kernel deletes routes, neighbour entries and multicast
+// memberships after many kinds of change, and the interface may look the same afterwards. So every
+// change that it reports leads to a repair.
+pub(crate) async fn update<F: Relaying>(
+    device: &SharedDevice<F>,
+    survey: &Arc<Survey>,
+    changed: &ChangedInterfaces,
+) {
+    let before = device.borrow_mut().set_survey(survey);
+    if before != *survey || survey.indexes.iter().any(|index| changed.contains(*index)) {
+        device.borrow_mut().load_kernel(Reload::Differences);
+        device.borrow_mut().carry_out();
+    }
+    let settings = Arc::clone(&device.borrow().tracker.settings);
+    for (interface, AccessInterface { name, .. }) in settings.all_interfaces() {
+        let problem = |survey: &Survey| unsupported(&settings, interface, survey.get(interface)?);
+        if let (None, Some(reason)) = (problem(&before), problem(survey)) {
+            tracing::error!(
+                event = "interface_unsupported",
+                interface = name,
+                "{} clients on this interface are not being served: {reason}",
+                F::NAME
+            );
+        }
+        let state = survey.get(interface).filter(|it| it.is_up && problem(survey).is_none());
+        if let Err(error) = open_or_close(device, interface, state, changed) {
+            report_refusal(name, &error);
+        }
+        if interface.0 % YIELD_EVERY == 0 {
+            yield_now().await;
+        }
+    }
+}
+
+/// Applies an update if the family is relayed, and waits until the kernel's tables have it.
+pub(crate) async fn follow<F: Relaying>(device: Option<&SharedDevice<F>>, links: &LinkUpdate) {
+    let Some(device) = device else { return };
+    update(device, &links.survey, &links.changed).await;
+    let done = device.borrow().ask_kernel(Job::Confirm);
+    let _ = done.await;
+}
+
+/// `state` is `None` if the interface cannot be served.
+fn open_or_close<F: Relaying>(
+    shared: &SharedDevice<F>,
+    interface: InterfaceIndex,
+    state: Option<&Interface>,
+    changed: &ChangedInterfaces,
+) -> io::Result<()> {
+    let device = shared.borrow();
+    let (settings, sockets) = (&device.tracker.settings, &device.sockets.access);
+    let (name, before) = (&settings.interface(interface).name, sockets.get(interface));
+    let source = state.and_then(|state| F::reply_source(settings, interface, state));
+    let Some((&Interface { index, is_ethernet, .. }, source)) = state.zip(source) else {
+        if before.is_some() {
+            sockets.set(interface, None);
+            F::went_down(name);
+        }
+        return Ok(());
+    };
+    if let Some(open) = before
+        && open.socket.serves(index)
+        && (!changed.contains(index) || open.socket.rejoin_groups().is_ok())
+    {
+        sockets.set(interface, Some(OpenSocket { source, ..open }));
         return Ok(());
     }
-    let access = settings.interfaces.iter().filter_map(|configured| found.get(&configured.name));
-    device.borrow_mut().access_interfaces = access.clone().map(|found| found.index).collect();
-    let addresses = access.flat_map(|interface| &interface.addresses).map(|own| own.address);
-    let addresses: BTreeSet<Ipv4Addr> = addresses.collect();
-    let has_other_addresses = device.borrow().own != addresses;
-    device.borrow_mut().own = addresses;
-    let own = found.values().flat_map(|interface| &interface.addresses);
-    let own: BTreeSet<Ipv4Addr> = own.map(|own| own.address).collect();
-    let (mut links, mut is_new) = (Vec::new(), false);
-    for (interface, configured) in settings.all_interfaces() {
-        let state = found.get(&configured.name);
-        let mut link = state.map(link_of).unwrap_or_default();
-        let gateway = configured.gateway.or(link.gateway).or(settings.address);
-        link.is_standby = configured.gateway.is_some_and(|gateway| !own.contains(&gateway));
-        if device.borrow_mut().has_new_link(interface, &link) {
-            links.push((interface, link));
-        }
-        let name = &configured.name;
-        match open_or_close(device, (interface, name), state.zip(gateway), Wanted::DhcpTraffic) {
-            SocketChange::Opened(gateway) => {
-                is_new = true;
-                tracing::info!(event = "interface_up", interface = name, giaddr = %gateway);
-                if settings.guard.host_routes {
-                    answer_arp_for_others(name);
-                }
-            }
-            SocketChange::Closed => {
-                tracing::warn!(
-                    event = "interface_down",
-                    interface = name,
-                    "clients on this interface are not being served"
-                );
-            }
-            SocketChange::None => {}
-        }
-    }
-    let has_other_vlans = device.borrow().vlans != vlans;
-    device.borrow_mut().vlans = vlans;
-    if !links.is_empty() {
-        device.borrow_mut().set_links(links);
-    } else if has_other_vlans || has_other_addresses || is_new {
-        // The system has deleted the routes and neighbours of an interface that was down.
-        device.borrow_mut().load_kernel();
-    }
+    // The old socket must leave its groups before the new one joins them.
+    sockets.set(interface, None);
+    let socket = Arc::new(AccessSocket::open(index, F::WANTED)?);
+    sockets.set(interface, Some(OpenSocket { socket: Arc::clone(&socket), index, source }));
+    spawn_local(receive(Rc::clone(shared), interface, socket, is_ethernet));
+    F::came_up(settings, name, source);
     Ok(())
 }
 
-/// Returns the VLANs among the interfaces of relay.toml.
-fn vlans_of(settings: &ConcentratorSettings) -> Result<Vec<Vlan>, GuardError> {
-    let all = server_guard::vlans()?;
-    let names = settings.interfaces.iter().filter_map(|interface| interface.name.parse().ok());
-    Ok(names.filter_map(|name| all.get(&name).copied()).collect())
-}
-
-fn link_of(interface: &Interface) -> LinkAddresses {
-    let networks = interface.addresses.iter().map(|address| {
-        // The mask has a run of ones.
-        let len = u32::from(address.mask).count_ones() as u8;
-        let first = u32::from(address.address) & u32::from(address.mask);
-        AttachedNetwork { address: Ipv4Addr::from(first), len }
-    });
-    let gateway = interface.addresses.first().map(|address| address.address);
-    LinkAddresses { gateway, networks: networks.collect(), is_standby: false }
-}
-
-/// The result of [`open_or_close`].
-pub(crate) enum SocketChange<A> {
-    /// The interface has a new socket, which sends from this address.
-    Opened(A),
-    Closed,
-    None,
-}
-
-/// Opens or closes the socket of an interface. `found` has its state and the source of its replies.
-pub(crate) fn open_or_close<A: Copy + Eq>(
-    device: &Rc<RefCell<impl Relay<Address = A>>>,
-    (interface, name): (InterfaceIndex, &str),
-    found: Option<(&Interface, A)>,
-    wanted: Wanted,
-) -> SocketChange<A> {
-    let sockets = device.borrow().sockets().clone();
-    let before = sockets.get(interface);
-    let Some((state, gateway)) = found.filter(|(state, _)| state.is_up && state.is_ethernet) else {
-        sockets.set(interface, None);
-        return if before.is_some() { SocketChange::Closed } else { SocketChange::None };
+fn report_refusal(name: &str, error: &io::Error) {
+    let advice = match error.raw_os_error().map(Errno::from_raw) {
+        Some(Errno::EPERM | Errno::EACCES) => "run this program as root or with CAP_NET_RAW",
+        Some(Errno::EMFILE) => "raise the open file limit (LimitNOFILE=)",
+        _ => "retrying within 5 s",
     };
-    if let Some(open) = &before
-        && open.socket.serves(state.index)
-    {
-        if open.gateway != gateway {
-            sockets.set(interface, Some(OpenSocket { gateway, ..open.clone() }));
-        }
-        return SocketChange::None;
-    }
-    match AccessSocket::open(state.index, wanted) {
-        Ok(socket) => {
-            let socket = Arc::new(socket);
-            let open = OpenSocket { socket: Arc::clone(&socket), gateway };
-            sockets.set(interface, Some(open));
-            tokio::task::spawn_local(receive(
-                Rc::clone(device),
-                (interface, name.to_owned()),
-                socket,
-            ));
-            SocketChange::Opened(gateway)
-        }
-        Err(error) => {
-            sockets.set(interface, None);
-            let advice = match error.raw_os_error().map(Errno::from_raw) {
-                Some(Errno::EPERM | Errno::EACCES) => {
-                    "run this program as root or with CAP_NET_RAW"
-                }
-                Some(Errno::EMFILE) => "raise the open file limit (LimitNOFILE=)",
-                _ => "retrying within 5 s",
-            };
-            tracing::error!(
-                event = "interface_refused",
-                interface = name,
-                %error,
-                "clients on this interface are not being served: {advice}"
-            );
-            SocketChange::None
-        }
-    }
-}
-
-/// Makes this machine answer ARP requests between subscribers immediately. Those on different
-/// interfaces are in one network, but not on one link.
-fn answer_arp_for_others(interface: &str) {
-    let settings = [("conf", "proxy_arp", "1"), ("neigh", "proxy_delay", "0")];
-    for (folder, name, value) in settings {
-        let path = format!("/proc/sys/net/ipv4/{folder}/{interface}/{name}");
-        if let Err(error) = std::fs::write(&path, value) {
-            tracing::warn!(
-                event = "arp_setting_refused",
-                path,
-                %error,
-                "subscribers on {interface} cannot reach subscribers on other interfaces"
-            );
-        }
-    }
-}
-
-/// Handles an IPv4 packet of an access interface.
-pub(crate) fn take(device: &mut Device, interface: InterfaceIndex, sender: [u8; 6], packet: &[u8]) {
-    let Some(datagram) = frame::read(packet) else { return };
-    let (source, to, octets) = (*datagram.source.ip(), datagram.destination, datagram.octets);
-    if to.port() == BOOTP_PORT_CLIENT {
-        return device.concentrator.passing_reply(boot_time(), interface, source, octets);
-    }
-    let is_ours = device.concentrator.agent.link(interface).gateway == Some(*to.ip())
-        || device.settings.address == Some(*to.ip());
-    if to.ip().is_broadcast() || is_ours {
-        let is_unicast = is_ours;
-        return device.take(Event::ClientMessage(Request {
-            sender: Sender { interface, hardware: sender },
-            is_unicast,
-            octets,
-        }));
-    }
-    // The message goes directly to a server.
-    if let Ok(message) = Message::decode(octets)
-        && message.message_type() == Some(MessageType::Release)
-        && message.header.chaddr() == sender
-        && message.header.ciaddr == source
-    {
-        device.concentrator.release(boot_time(), Sender { interface, hardware: sender }, source);
-    }
+    tracing::error!(
+        event = "interface_refused",
+        interface = name,
+        %error,
+        "clients on this interface are not being served: {advice}"
+    );
 }

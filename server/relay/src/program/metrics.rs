@@ -1,22 +1,18 @@
 //! The metrics of the concentrator for Prometheus.
 
-use crate::drop_reason::RelayDropReason;
-use crate::program::device::Device;
-use crate::program::kernel::Job;
+use crate::program::device::{Relaying, SharedDevice};
+use crate::program::run::Devices;
+use crate::program::status::refused_packets;
 use crate::program::tasks::pause_after_failed_accept;
-use crate::program::v6;
-use crate::tracking::SubscriberState;
-use metrics::{counter, describe_counter, describe_gauge, gauge};
+use crate::program::{v4, v6};
+use metrics::{describe_gauge, gauge};
 use metrics_exporter_prometheus::{BuildError, PrometheusBuilder, PrometheusHandle};
-use server_guard::GuardCounters;
-use std::cell::RefCell;
 use std::net::SocketAddr;
-use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::{Semaphore, oneshot};
+use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
 /// The most open connections. Others wait.
@@ -33,102 +29,48 @@ const REQUEST_LEN_MAX: usize = 8192;
 pub(crate) fn install() -> Result<PrometheusHandle, BuildError> {
     let handle = PrometheusBuilder::new().install_recorder()?;
     describe_gauge!(
-        "leasehold_relay_subscribers",
-        "Subscribers known to the relay agent, by state."
-    );
-    describe_counter!("leasehold_relay_messages_total", "DHCP messages that were relayed.");
-    describe_counter!("leasehold_relay_dropped_total", "DHCP messages that were dropped.");
-    describe_counter!(
-        "leasehold_relay_asked_total",
-        "IPv4 addresses for which the relay agent sent a leasequery."
-    );
-    describe_counter!(
-        "leasehold_relay_address_conflicts_total",
-        "Leasequery replies that showed a subscriber's address as leased to a different client."
-    );
-    describe_counter!(
-        "leasehold_relay_refused_packets_total",
-        "Packets that the source guard dropped. Also counts packets that were permitted only \
-         because the guard is in `learn` (monitor-only) mode."
-    );
-    describe_gauge!(
         "leasehold_relay_server_silent",
         "1 while a DHCP server is not responding to relayed messages."
     );
     describe_gauge!(
-        "leasehold_relay_open",
-        "1 while the source guard is permitting all packets, because no server has responded or \
-         the kernel rejected the subscriber table."
+        "leasehold_relay_unserved_interfaces",
+        "Interfaces in relay.toml whose clients are not being served. `leasehold-relay status` \
+         shows the cause."
     );
-    describe_gauge!(
-        "leasehold_relay_recovered",
-        "1 if the relay agent has received the complete lease table from a server since startup."
-    );
+    v4::metrics::describe();
     v6::metrics::describe();
     Ok(handle)
 }
 
 /// Sets all metrics to their present values.
-async fn update(device: &Rc<RefCell<Device>>) {
-    let ipv6 = device.borrow().ipv6.clone();
+async fn update(Devices { ipv4, ipv6 }: &Devices) {
+    if let Some(device) = ipv4 {
+        update_shared(device);
+        v4::metrics::update(refused_packets(device).await, Some(&device.borrow()));
+    } else {
+        v4::metrics::update([0; 5], None);
+    }
     if let Some(device) = ipv6 {
-        v6::metrics::update(&device).await;
+        update_shared(device);
+        v6::metrics::update(refused_packets(device).await, &device.borrow());
     }
-    let counters = counters(device).await;
-    let device = device.borrow();
-    let concentrator = &device.concentrator;
-    let mut by_state = [("leased", 0u32), ("doubtful", 0), ("static", 0)];
-    for (_, subscriber) in concentrator.leases.iter() {
-        let state = match subscriber.state {
-            SubscriberState::Leased => 0,
-            SubscriberState::Doubtful(_) => 1,
-            SubscriberState::Static => 2,
-        };
-        by_state[state].1 += 1;
-    }
-    for (state, count) in by_state {
-        gauge!("leasehold_relay_subscribers", "state" => state).set(count);
-    }
-    let found = &concentrator.counters;
-    counter!("leasehold_relay_messages_total").absolute(found.relayed);
-    for reason in RelayDropReason::ALL {
-        let count = found.dropped.get(&reason).copied().unwrap_or_default();
-        counter!("leasehold_relay_dropped_total", "reason" => reason.as_str()).absolute(count);
-    }
-    counter!("leasehold_relay_asked_total").absolute(found.asked);
-    counter!("leasehold_relay_address_conflicts_total").absolute(found.conflicts);
-    for (reason, count) in [
-        ("other_client", counters.spoofed),
-        ("foreign_address", counters.foreign),
-        ("no_lease", counters.unknown),
-        ("forged_dhcp", counters.forged_dhcp),
-        ("other_frame", counters.other_frames),
-    ] {
-        counter!("leasehold_relay_refused_packets_total", "reason" => reason).absolute(count);
-    }
-    for health in &device.servers {
-        let server = health.server.to_string();
-        let is_silent = f64::from(u8::from(health.is_silent));
-        gauge!("leasehold_relay_server_silent", "server" => server).set(is_silent);
-    }
-    gauge!("leasehold_relay_open").set(f64::from(u8::from(device.is_open())));
-    let is_complete = concentrator.recovery.is_complete();
-    gauge!("leasehold_relay_recovered").set(f64::from(u8::from(is_complete)));
 }
 
-/// Returns the kernel's counters. They are zero if no interface is filtered.
-pub(crate) async fn counters(device: &Rc<RefCell<Device>>) -> GuardCounters {
-    let (sender, counters) = oneshot::channel();
-    device.borrow().send_to_kernel(Job::Count(sender));
-    counters.await.unwrap_or_default()
+/// Sets the metrics that have the same name in both families.
+fn update_shared<F: Relaying>(device: &SharedDevice<F>) {
+    let device = device.borrow();
+    for health in &device.servers {
+        let server = health.server.to_string();
+        gauge!("leasehold_relay_server_silent", "server" => server).set(u8::from(health.is_silent));
+    }
+    let interfaces = device.access.settings.all_interfaces();
+    let unserved = interfaces.filter(|(it, _)| device.sockets.access.get(*it).is_none()).count();
+    let family = if F::IS_IPV6 { "ipv6" } else { "ipv4" };
+    gauge!("leasehold_relay_unserved_interfaces", "family" => family).set(unserved as f64);
 }
 
 /// Answers `GET /metrics` until the program ends.
-pub(crate) async fn serve(
-    device: Rc<RefCell<Device>>,
-    handle: PrometheusHandle,
-    listen: SocketAddr,
-) {
+pub(crate) async fn serve(devices: Devices, handle: PrometheusHandle, listen: SocketAddr) {
     let listener = match server_link::listen_even_if_absent(listen).and_then(TcpListener::from_std)
     {
         Ok(listener) => listener,
@@ -148,16 +90,16 @@ pub(crate) async fn serve(
                 continue;
             }
         };
-        let (device, handle) = (Rc::clone(&device), handle.clone());
+        let (devices, handle) = (devices.clone(), handle.clone());
         tokio::task::spawn_local(async move {
             let _place = place;
-            let _ = timeout(CALLER_TIMEOUT, answer(&device, &handle, stream)).await;
+            let _ = timeout(CALLER_TIMEOUT, answer(&devices, &handle, stream)).await;
         });
     }
 }
 
 async fn answer(
-    device: &Rc<RefCell<Device>>,
+    devices: &Devices,
     handle: &PrometheusHandle,
     mut stream: TcpStream,
 ) -> std::io::Result<()> {
@@ -170,7 +112,7 @@ async fn answer(
     let (status, body) =
         match [b"GET /metrics ", b"GET /metrics?"].iter().any(|it| request.starts_with(*it)) {
             true => {
-                update(device).await;
+                update(devices).await;
                 ("200 OK", handle.render() + &ops_process_metrics::render())
             }
             false => ("404 Not Found", "not found; metrics are served at /metrics\n".to_owned()),

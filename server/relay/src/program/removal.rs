@@ -1,40 +1,35 @@
 //! Removes what a concentrator has left in the kernel.
 
-use server_guard::{GuardError, HostRoutes, KernelTable, PrefixRoutes, SourceChange};
+use crate::program::kernel::Forwarding;
+use crate::v4::concentrator::V4;
+use crate::v6::concentrator::V6;
+use server_guard::{GuardError, GuardTable, KernelTable};
 use std::collections::BTreeSet;
-
-/// The name of the nftables table of the global VPN. The names of all others begin with it.
-pub(crate) const TABLE: &str = "leasehold";
-/// The same for IPv6.
-pub(crate) const TABLE6: &str = "leasehold6";
 
 /// Removes all tables, routes and neighbour entries of any earlier run.
 ///
 /// # Errors
 /// The kernel refuses it.
 pub fn remove_all() -> Result<(), GuardError> {
-    remove_tables_but(TABLE, &BTreeSet::new())?;
-    remove_ipv6()?;
-    remove_routes()
+    remove::<V4>()?;
+    remove::<V6>()
 }
 
-/// Removes the tables, routes and neighbour entries for IPv6.
-pub(crate) fn remove_ipv6() -> Result<(), GuardError> {
-    remove_tables_but(TABLE6, &BTreeSet::new())?;
-    PrefixRoutes::open()?.load(&BTreeSet::new())
+/// Removes the tables, routes and neighbour entries of one family.
+pub(crate) fn remove<F: Forwarding>() -> Result<(), GuardError> {
+    remove_tables_but(F::TABLE, &BTreeSet::new()).and(F::remove_routes())
 }
 
 /// Removes our tables of one family, except those with these names.
 pub(crate) fn remove_tables_but(global: &str, kept: &BTreeSet<String>) -> Result<(), GuardError> {
-    let names = KernelTable::open(TABLE)?.names()?;
+    let names = KernelTable::open(global)?.names()?;
     let mut old =
         names.iter().filter(|name| name.split('_').next() == Some(global) && !kept.contains(*name));
     old.try_for_each(|name| KernelTable::open(name)?.remove())
 }
 
-/// Removes our routes and neighbour entries.
-pub(crate) fn remove_routes() -> Result<(), GuardError> {
-    let mut routes = HostRoutes::open()?;
-    let changes: Vec<_> = routes.read()?.into_iter().map(SourceChange::Remove).collect();
-    routes.change(&changes)
+pub(crate) fn report_removal(result: Result<(), GuardError>) {
+    if let Err(error) = result {
+        tracing::warn!(event = "old_guard_stays", %error);
+    }
 }

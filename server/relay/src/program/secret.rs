@@ -10,7 +10,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 ///
 /// # Errors
 /// The file cannot be read, or has no secret. The error does not show its content.
-pub fn authenticator(file: &SecretFile) -> Result<Authenticator> {
+pub(crate) fn authenticator(file: &SecretFile) -> Result<Authenticator> {
     let place = format!("leasequery.secret_file: {}", file.path.display());
     let text = std::fs::read_to_string(&file.path).with_context(|| {
         format!("{place}: cannot read the file; check that the service account has read permission")

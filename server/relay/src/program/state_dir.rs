@@ -3,16 +3,16 @@
 //! All files are replaced atomically, so a crash leaves either the old or the new one.
 
 use crate::boot_time::BootTime;
+use crate::program::access::Access;
 use crate::program::clock::Clocks;
-use crate::settings::{ConcentratorSettings, InterfaceIndex};
 use crate::tracking::SubscriberState;
 use crate::v4::concentrator::Concentrator;
 use crate::v4::subscribers::{Subscriber, SubscriberAddress};
-use crate::vpns::VpnIndex;
 use anyhow::{Context, Result, bail};
 use rustls::crypto::SecureRandom;
 use serde::{Deserialize, Serialize};
 use server_requestor::UnixSeconds;
+use std::fmt::Write as _;
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{BufRead, BufReader, BufWriter, ErrorKind, Write};
 use std::net::Ipv4Addr;
@@ -99,17 +99,14 @@ impl StateDir {
     /// servers have its lease.
     pub(crate) fn subscribers(
         &self,
-        settings: &ConcentratorSettings,
+        access: &Access,
         clocks: Clocks,
-        vpn_of: impl Fn(InterfaceIndex) -> VpnIndex,
     ) -> Vec<(SubscriberAddress, Subscriber)> {
         let Ok(file) = File::open(self.path.join("subscribers")) else { return Vec::new() };
         let lines = BufReader::new(file).lines().map_while(Result::ok);
         let lines = lines.filter_map(|line| serde_json::from_str::<SubscriberLine>(&line).ok());
         let subscriber = |line: SubscriberLine| {
-            let position =
-                settings.all_interfaces().find(|(_, found)| found.name == line.interface);
-            let (interface, _) = position?;
+            let interface = *access.by_name.get(&line.interface)?;
             let octets =
                 |text: Option<String>| text.and_then(|text| octets_of(&text)).map(Box::from);
             let ends = line.ends.map(|seconds| UnixSeconds::from_unix(seconds.into()));
@@ -122,7 +119,10 @@ impl StateDir {
                 ends: ends.map_or(BootTime::NEVER, |ends| clocks.boot_time_of(ends)),
                 last_transaction: None,
             };
-            Some((SubscriberAddress { vpn: vpn_of(interface), ip: line.address }, subscriber))
+            Some((
+                SubscriberAddress { vpn: access.vpns.of_interface(interface), ip: line.address },
+                subscriber,
+            ))
         };
         lines.filter_map(subscriber).collect()
     }
@@ -172,11 +172,7 @@ fn random_duid() -> Result<Vec<u8>> {
 }
 
 /// Returns the text of the file with the subscribers.
-pub(crate) fn table_of(
-    concentrator: &Concentrator,
-    settings: &ConcentratorSettings,
-    clocks: Clocks,
-) -> String {
+pub(crate) fn table_of(concentrator: &Concentrator, clocks: Clocks) -> String {
     let mut text = String::new();
     for (address, subscriber) in concentrator.leases.iter() {
         let Some(interface) = subscriber.interface else { continue };
@@ -188,7 +184,7 @@ pub(crate) fn table_of(
             address: address.ip,
             vpn: concentrator.vpns.name(address.vpn).map(str::to_owned),
             mac: hex(&subscriber.hardware),
-            interface: settings.interface(interface).name.clone(),
+            interface: concentrator.settings.interface(interface).name.clone(),
             client_id: subscriber.client_id.as_deref().map(hex),
             remote_id: subscriber.remote_id.as_deref().map(hex),
             ends: ends.map(UnixSeconds::unix),
@@ -209,6 +205,17 @@ pub(crate) fn octets_of(digits: &str) -> Option<Vec<u8>> {
     let digits = digits.as_bytes();
     let pair = |pair: &[u8]| u8::from_str_radix(std::str::from_utf8(pair).ok()?, 16).ok();
     digits.len().is_multiple_of(2).then(|| digits.chunks(2).map(pair).collect())?
+}
+
+/// Returns an Ethernet address or a DUID in the usual notation.
+pub(crate) fn mac_text(octets: &[u8]) -> String {
+    let mut text = String::with_capacity(3 * octets.len());
+    for octet in octets {
+        // Writing to a `String` cannot fail.
+        let _ = write!(text, "{octet:02x}:");
+    }
+    text.pop();
+    text
 }
 
 #[cfg(test)]
@@ -239,13 +246,13 @@ mod tests {
         let state_dir = StateDir::open(folder.path()).expect("it is there");
         let mut device = Device::start(|_| {}, vec![]);
         device.lease(SUB0, 5, GIVEN);
-        let settings = fixture::settings();
+        let access = Access::of(fixture::settings().into()).expect("valid names");
         let before = Clocks { boot: device.now, unix: UnixSeconds::from_unix(1_000_000) };
-        let table = table_of(&device.concentrator, &settings, before);
+        let table = table_of(&device.concentrator, before);
         state_dir.write_subscribers(&(table + "not json\n")).expect("written");
         // The time is 100 seconds later, and the new boot clock started 10 seconds ago.
         let after = Clocks { boot: BootTime(10_000), unix: UnixSeconds::from_unix(1_000_100) };
-        let found = state_dir.subscribers(&settings, after, |_| VpnIndex::default());
+        let found = state_dir.subscribers(&access, after);
         let [(address, subscriber)] = &found[..] else { panic!("{found:?}") };
         assert_eq!((*address, subscriber.hardware), (global(GIVEN), mac(5)));
         assert_eq!(subscriber.interface, Some(SUB0));

@@ -31,6 +31,18 @@ pub(crate) struct Sender {
     pub(crate) hardware: EthernetAddress,
 }
 
+impl Sender {
+    /// True on a link without MAC addresses. The program drops Ethernet frames from this address.
+    pub(crate) fn is_point_to_point(self) -> bool {
+        self.hardware == [0; 6]
+    }
+
+    /// False if the frame shows that this `chaddr` is not the sender's.
+    pub(crate) fn may_use(self, chaddr: &[u8]) -> bool {
+        chaddr == self.hardware || self.is_point_to_point()
+    }
+}
+
 /// A query that waits for its answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct OpenQuery {

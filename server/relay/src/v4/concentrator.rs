@@ -141,7 +141,7 @@ impl Family for V4 {
         // Only behind a trusted switch or relay agent may the frame have another sender than the
         // client.
         let configured = tracker.settings.interface(sender.interface);
-        if !configured.trusts_option_82 && message.header.chaddr() != sender.hardware {
+        if !configured.trusts_option_82 && !sender.may_use(message.header.chaddr()) {
             return Err(RelayDropReason::ForgedHardwareAddress);
         }
         tracker.end_lease_by_client(now, sender, &message)?;

@@ -145,7 +145,7 @@ impl Agent6 {
             // [Z-10]
             option(OptionCode::RELAY_ID, &[&self.relay_id]);
             // [Z-05]
-            if is_from_client {
+            if is_from_client && !request.sender.is_point_to_point() {
                 option(OptionCode::CLIENT_LINKLAYER_ADDRESS, &[&ETHERNET.to_be_bytes(), &hardware]);
             }
             // [Z-08]

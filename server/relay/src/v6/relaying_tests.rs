@@ -251,3 +251,13 @@ fn limits_refuse_new_prefixes_until_old_ones_are_cleared() {
     device.lease(5, &third);
     assert_eq!(device.routes().len(), 2);
 }
+
+// proves [Z-05]
+#[test]
+fn a_point_to_point_link_has_no_link_layer_address_option() {
+    let solicit = message(Type::SOLICIT, 5, &[]);
+    let mut request = from(5, &solicit);
+    request.sender.hardware = [0; 6];
+    let forward = TestDevice6::new().forward(request).expect("it is relayed");
+    assert_eq!(RelayLayer::decode(&forward).expect("a layer").client_link_layer_address(), None);
+}

@@ -1,107 +1,86 @@
-//! The answers to commands about IPv6 [Z-21].
+//! The texts in the answers to commands about IPv6, and the command `clear` [Z-21].
 
-use super::device::Device6;
-use super::{metrics, state_file};
+use super::state_file;
 use crate::program::clock::{Clocks, boot_time};
-use crate::program::control::{
-    Cleared, Command, NO_ANSWER, TOO_MANY_QUERIES, guard_note, guard_state, recovery_state,
-    refusals, server_state,
-};
-use crate::program::device::mac_text;
-use crate::program::tasks::Relay;
+use crate::program::control::Cleared;
+use crate::program::device::Device;
+use crate::program::state_dir::mac_text;
+use crate::program::status::{Describing, NO_ANSWER};
+use crate::settings::InterfaceIndex;
 use crate::tracking::Table;
+use crate::v6::concentrator::{Concentrator6, V6};
 use crate::v6::leases::VpnPrefix;
 use server_guard::Ipv6Prefix;
 use server_requestor::{Record6, ServerAnswer6, UnixSeconds};
-use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::net::{IpAddr, Ipv6Addr};
+use std::net::IpAddr;
 
-/// Returns the answer to a command, or its part about IPv6.
-pub(crate) async fn answer(device: &RefCell<Device6>, command: &Command) -> String {
-    match *command {
-        Command::Status => status(metrics::counters(device).await, &device.borrow()),
-        Command::List { refused: true, json, .. } => {
-            let device = device.borrow();
-            refusals(
-                &device.settings,
-                &device.concentrator.refusals,
-                |it| it.prefix.address().into(),
-                json,
-            )
-        }
-        Command::List { json: true, .. } => {
-            state_file::text(&device.borrow().concentrator, Clocks::now())
-        }
-        Command::List { .. } => leases(&device.borrow()),
-        Command::Ask(IpAddr::V6(address)) => ask(device, address).await,
-        Command::Ask(IpAddr::V4(_)) => String::new(),
-        Command::Clear(ref cleared) => clear(&mut device.borrow_mut(), cleared),
-    }
-}
-
-fn status([no_lease, dhcp, discovery, looped, frames]: [u64; 5], device: &Device6) -> String {
-    let (concentrator, settings) = (&device.concentrator, &device.settings);
-    let (leases, counters, recovery) =
-        (&concentrator.leases, &concentrator.counters, &concentrator.recovery);
-    let addresses = leases.iter().filter(|(key, _)| key.prefix.is_address()).count();
-    let prefixes = leases.len() - addresses;
-    let modes = settings.interfaces.iter().map(|it| it.ipv6.guard);
-    let dropped: u64 = counters.dropped.values().sum();
-    let reasons: String = counters
-        .dropped
-        .iter()
-        .map(|(reason, count)| format!("; {count} {}", reason.as_str()))
-        .collect();
-    let mut lines = vec![
-        format!(
-            "leases6      {addresses} addresses, {prefixes} prefixes; {}",
-            recovery_state(recovery)
-        ),
-        format!(
-            "guard6       {}",
-            guard_state("guard6", modes, device.kernel_fault.as_deref(), recovery, "")
-        ),
-        format!(
-            "refused6     {no_lease} packets from hosts without a lease, {dhcp} forged DHCPv6 \
-             messages, {discovery} forged neighbor discovery messages, {looped} packets to the \
-             sender's own prefix, {frames} frames from other VLANs"
-        ),
-        format!("relayed6     {} messages, {dropped} dropped{reasons}", counters.relayed),
+impl Describing for V6 {
+    const LEASES_LABEL: &str = "leases6";
+    const SUFFIX: &str = "6";
+    const NEEDED_ADDRESS: &str = "a link-local address";
+    const REFUSED: [&str; 5] = [
+        "packets from hosts without a lease",
+        "forged DHCPv6 messages",
+        "forged neighbor discovery messages",
+        "packets to the sender's own prefix",
+        "frames from other VLANs",
     ];
-    for (index, interface) in settings.all_interfaces() {
-        let state = match (device.sockets.get(index), concentrator.agent.link_address(index)) {
-            (Some(_), Some(address)) => &format!("up, link-address {address}"),
-            (Some(_), None) => {
-                "up, no global address: servers must identify this link by its Interface-Id"
-            }
-            (None, _) => {
-                "DOWN or without a link-local address: clients on this interface are not being \
-                 served"
-            }
+
+    fn lease_count(Concentrator6 { leases, .. }: &Concentrator6) -> String {
+        let addresses = leases.iter().filter(|(key, _)| key.prefix.is_address()).count();
+        format!("{addresses} addresses, {} prefixes", leases.len() - addresses)
+    }
+
+    fn link_state(tracker: &Concentrator6, interface: InterfaceIndex) -> String {
+        match tracker.agent.link_address(interface) {
+            Some(address) => format!("up, link-address {address}"),
+            None => "up, no global address: servers must identify this link by its Interface-Id"
+                .to_owned(),
+        }
+    }
+
+    fn leases(tracker: &Concentrator6, json: bool) -> String {
+        if json { state_file::text(tracker, Clocks::now()) } else { table(tracker) }
+    }
+
+    fn address_of(key: VpnPrefix) -> IpAddr {
+        key.prefix.address().into()
+    }
+
+    /// A delegated prefix can be in any VPN that has an interface.
+    fn keys_of(tracker: &Concentrator6, address: IpAddr) -> Vec<(VpnPrefix, Option<String>)> {
+        let IpAddr::V6(address) = address else { return Vec::new() };
+        let interfaces = tracker.settings.all_interfaces();
+        let keys =
+            interfaces.map(|(index, it)| (tracker.key(index, address.into()), it.vpn.clone()));
+        BTreeMap::from_iter(keys).into_iter().collect()
+    }
+
+    fn answer(key: VpnPrefix, answer: ServerAnswer6) -> String {
+        let lease = |record: &Record6| {
+            let (prefix, ends) = (Ipv6Prefix::new(record.address, record.len), record.expires?);
+            let duid = mac_text(record.duid());
+            prefix.covers(key.prefix).then(|| format!("{prefix} is leased to {duid} until {ends}"))
         };
-        lines.push(format!(
-            "interface6   {}: {state}{}",
-            interface.name,
-            guard_note(interface.ipv6.guard)
-        ));
+        let answer = match answer {
+            ServerAnswer6::Known(records) => records.iter().find_map(lease),
+            ServerAnswer6::Unknown | ServerAnswer6::NotConfigured | ServerAnswer6::Links(_) => None,
+            ServerAnswer6::Refused(status) => {
+                Some(format!("the server refused the query: {status}"))
+            }
+            ServerAnswer6::Missing(_) => Some(NO_ANSWER.to_owned()),
+        };
+        answer.unwrap_or("not leased".to_owned())
     }
-    for health in &device.servers {
-        lines.push(format!(
-            "server6      {}: {}",
-            health.server,
-            server_state(health, "this machine")
-        ));
-    }
-    lines.join("\n") + "\n"
 }
 
-fn leases(device: &Device6) -> String {
+fn table(tracker: &Concentrator6) -> String {
     let mut rows = vec![
         ["prefix", "next hop", "mac", "interface", "state", "lease ends", "duid"]
             .map(str::to_owned),
     ];
-    rows.extend(state_file::lines(&device.concentrator, Clocks::now()).map(|line| {
+    rows.extend(state_file::lines(tracker, Clocks::now()).map(|line| {
         let next_hop = line.next_hop.map(|address| address.to_string());
         let ends = line.ends.map(|ends| UnixSeconds::from_unix(ends.into()).to_string());
         let [next_hop, mac, ends, duid] =
@@ -117,50 +96,13 @@ fn leases(device: &Device6) -> String {
     rows.iter().map(line).collect()
 }
 
-/// Queries all servers in each VPN that has an interface.
-async fn ask(device: &RefCell<Device6>, address: Ipv6Addr) -> String {
-    let settings = device.borrow().settings.clone();
-    let keys = settings.all_interfaces().map(|(index, it)| {
-        (device.borrow().concentrator.key(index, address.into()), it.vpn.as_deref())
-    });
-    let keys: BTreeMap<VpnPrefix, _> = keys.collect();
-    let queries: Vec<_> = keys
-        .into_iter()
-        .map(|(key, vpn)| (vpn, device.borrow_mut().ask_for_command(key)))
-        .collect();
-    let mut text = String::new();
-    for (vpn, answers) in queries {
-        let Ok(answers) = answers.await else { return TOO_MANY_QUERIES.to_owned() };
-        let vpn = vpn.map(|name| format!(", VPN {name}")).unwrap_or_default();
-        for (server, answer) in settings.servers6.iter().zip(answers) {
-            let lease = |record: &Record6| {
-                let (prefix, ends) = (Ipv6Prefix::new(record.address, record.len), record.expires?);
-                let duid = mac_text(record.duid());
-                prefix
-                    .covers(address.into())
-                    .then(|| format!("{prefix} is leased to {duid} until {ends}"))
-            };
-            let answer = match answer {
-                ServerAnswer6::Known(records) => records.iter().find_map(lease),
-                ServerAnswer6::Unknown | ServerAnswer6::NotConfigured | ServerAnswer6::Links(_) => {
-                    None
-                }
-                ServerAnswer6::Refused(status) => {
-                    Some(format!("the server refused the query: {status}"))
-                }
-                ServerAnswer6::Missing(_) => Some(NO_ANSWER.to_owned()),
-            };
-            text += &format!("{server}{vpn}: {}\n", answer.as_deref().unwrap_or("not leased"));
-        }
-    }
-    text
-}
-
-fn clear(device: &mut Device6, cleared: &Cleared) -> String {
-    let count = device.concentrator.clear(boot_time(), |prefix, lease| match cleared {
+pub(crate) fn clear(device: &mut Device<V6>, cleared: &Cleared) -> String {
+    let count = device.tracker.clear(boot_time(), |prefix, lease| match cleared {
         Cleared::Prefix(given) => given.covers(prefix) || prefix.covers(*given),
         Cleared::Client(duid) => *lease.duid == **duid,
-        Cleared::Interface(name) => device.settings.interface(lease.at.interface).name == *name,
+        Cleared::Interface(name) => {
+            device.access.settings.interface(lease.at.interface).name == *name
+        }
     });
     device.carry_out();
     format!("leases cleared: {count}\n")

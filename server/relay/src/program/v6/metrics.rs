@@ -1,13 +1,11 @@
 //! The metrics for IPv6. Those for IPv4 count only IPv4.
 
-use super::device::Device6;
 use crate::drop_reason::RelayDropReason;
-use crate::program::kernel::Job;
+use crate::program::device::Device;
 use crate::settings::GuardMode;
+use crate::v6::concentrator::V6;
 use metrics::{counter, describe_counter, describe_gauge, gauge};
 use server_guard::COUNTERS6;
-use std::cell::RefCell;
-use tokio::sync::oneshot;
 
 pub(crate) fn describe() {
     describe_gauge!(
@@ -41,20 +39,12 @@ pub(crate) fn describe() {
     );
 }
 
-/// Returns the kernel's counters, in the order of [`COUNTERS6`].
-pub(super) async fn counters(device: &RefCell<Device6>) -> [u64; 5] {
-    let (sender, counters) = oneshot::channel();
-    device.borrow().kernel.send(Job::Count(sender));
-    counters.await.unwrap_or_default()
-}
-
 /// Sets all metrics to their present values.
-pub(crate) async fn update(device: &RefCell<Device6>) {
-    for (reason, count) in COUNTERS6.into_iter().zip(counters(device).await) {
+pub(crate) fn update(refused: [u64; 5], device: &Device<V6>) {
+    for (reason, count) in COUNTERS6.into_iter().zip(refused) {
         counter!("leasehold_relay_refused_packets6_total", "reason" => reason).absolute(count);
     }
-    let device = device.borrow();
-    let concentrator = &device.concentrator;
+    let concentrator = &device.tracker;
     for state in ["leased", "doubtful", "static"] {
         let mut counts = [0_u32; 2];
         for (key, _) in concentrator.leases.iter().filter(|(_, it)| it.state.as_str() == state) {
@@ -72,12 +62,8 @@ pub(crate) async fn update(device: &RefCell<Device6>) {
         let count = found.dropped.get(&reason).copied().unwrap_or_default();
         counter!("leasehold_relay_dropped6_total", "reason" => reason.as_str()).absolute(count);
     }
-    for health in &device.servers {
-        let server = health.server.to_string();
-        gauge!("leasehold_relay_server_silent", "server" => server).set(u8::from(health.is_silent));
-    }
-    let filters = device.settings.interfaces.iter().any(|it| it.ipv6.guard == GuardMode::Filter);
-    let is_open = device.kernel_fault.is_some() || concentrator.recovery.is_open();
-    gauge!("leasehold_relay_open6").set(u8::from(filters && is_open));
+    let filters =
+        concentrator.settings.interfaces.iter().any(|it| it.ipv6.guard == GuardMode::Filter);
+    gauge!("leasehold_relay_open6").set(u8::from(filters && device.is_open()));
     gauge!("leasehold_relay_recovered6").set(u8::from(concentrator.recovery.is_complete()));
 }

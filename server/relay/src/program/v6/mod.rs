@@ -1,12 +1,10 @@
-//! The part of the program for IPv6. It shares the relay-id, the commands and the metrics with the
-//! part for IPv4, and has its own sockets, file and tables in the kernel.
+//! What the program needs to know about IPv6.
 
 pub(super) mod config;
 pub(super) mod control;
-pub(super) mod device;
 mod kernel_tables;
 mod leasequery;
-pub(super) mod links;
+mod links;
 pub(super) mod metrics;
-pub(super) mod run;
+mod relaying;
 pub(crate) mod state_file;

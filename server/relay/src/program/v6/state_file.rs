@@ -2,8 +2,7 @@
 
 use crate::boot_time::BootTime;
 use crate::program::clock::Clocks;
-use crate::program::device::mac_text;
-use crate::program::state_dir::octets_of;
+use crate::program::state_dir::{mac_text, octets_of};
 use crate::settings::InterfaceIndex;
 use crate::tracking::SubscriberState;
 use crate::v6::concentrator::Concentrator6;
