@@ -23,6 +23,7 @@ jobs:
           - clients
           - floods
           - availability
+          - relay-scale
           - soak
           - upgrade-0.1.0
           - upgrade-0.2.0

@@ -106,6 +106,7 @@ const CLIENTS: &[Step] = &[
     Script("pair6", "tests/namespaces/pair6.sh"),
     Script("point-to-point", "tests/namespaces/point_to_point.sh"),
     Script("downstream", "tests/namespaces/downstream.sh"),
+    Script("access", "tests/namespaces/access.sh"),
     Script("guard", "tests/namespaces/guard.sh"),
 ];
 const FLOODS: &[Step] = &[
@@ -323,6 +324,12 @@ pub(crate) const PARTS: &[Part] = &[
         about: "all fault scenarios with their time limits: 50 kills, long partitions, hung disks",
         setup: FULL_SIZE,
         steps: &[Rust(Suite("availability"), "")],
+        ..LONG_AS_ROOT
+    },
+    Part {
+        name: "relay-scale",
+        about: "4,000 interfaces and 10,000 link flaps (RELAY_INTERFACES, RELAY_FLAPS)",
+        steps: &[Script("relay-scale", "tests/namespaces/relay_scale.sh")],
         ..LONG_AS_ROOT
     },
     Part {

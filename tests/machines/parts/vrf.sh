@@ -57,6 +57,17 @@ reaches_router
 check "a packet in the VRF finds its subscriber after the table was lost"
 forget_subscribers
 ip vrf exec blue ping -q -c 1 -W 10 "$address" >/dev/null
+
+check "a host route is in the table of the VRF, and returns after a link flap"
+has_host_route() { ip route show table "$1" proto 67 | grep -F "$address dev port5" >/dev/null; }
+sed -i 's/^guard = {/& host_routes = true,/' /etc/leasehold/relay.toml
+systemctl restart leasehold-relay
+within 20 has_host_route 10
+not has_host_route main
+ip link set port5 down
+ip link set port5 up
+within 20 has_host_route 10
 dpkg --purge leasehold-relay >/dev/null
+not has_host_route 10
 pkill -x leasehold
 remove_cables blue

@@ -1,0 +1,99 @@
+#!/usr/bin/env bash
+# access.sh: leasehold-relay with changing and point-to-point interfaces, with TLS, and on the server's machine.
+#
+# Environment: LEASEHOLD_BIN, RELAY_BIN, default: debug/ in the target folder; KEEP=1 keeps the work folder.
+# Exit status: 0 all checks passed, or nothing could be checked here; 1 a check failed.
+set -euo pipefail
+cd "$(dirname "$0")"
+export LAB=lhacc$$ LAST=10.16.1.99
+SUITE="access interfaces"
+# shellcheck source=lines.sh
+. ./lines.sh
+
+certify() { # NAME [OPTION...]
+  openssl req -x509 -newkey ed25519 -nodes -subj "/CN=$1" -keyout "$STATE/$1.key" -out "$STATE/$1.pem" "${@:2}" 2>>"$WORK/errors"
+}
+certify ca
+issued=(-CA "$STATE/ca.pem" -CAkey "$STATE/ca.key" -addext basicConstraints=CA:FALSE)
+certify server "${issued[@]}" -addext subjectAltName=IP:192.0.2.1,IP:2001:db8:ff::1
+certify agent "${issued[@]}" -addext subjectAltName=DNS:agent.example
+chown nobody "$STATE/agent.key"
+tls_section() { printf '%s\n' '[leasequery.tls]' "$2 = '$STATE/ca.pem'" "certificate = '$STATE/$1.pem'" "key = '$STATE/$1.key'"; }
+export NETWORK_MORE=$WORK/network_more.toml PERMITTED='"10.16.0.1/32", "192.0.2.20/32", "::1/128"'
+echo 'active = { enabled = true }' >"$NETWORK_MORE"
+server fresh
+server stop
+sed -i -e 's/^listen = .*:547.*/listen = ["[::]:547"]/' -e 's/^listen_tcp = ./&"[::1]:547", /' "$STATE/server1/member.toml"
+tls_section server client_ca >>"$STATE/server1/member.toml"
+server start
+
+add_lines 1 2
+start_lines 2 "$(tls_section agent ca && line_section ppp0 'guard = "off"' && line_section ppp1)"
+check "two lines get leases" lease_lines 2
+check "the list says that it leaves out IPv6" says "only IPv4 is listed" list
+
+# proves [Z-20]
+is_repaired() {
+  has_entries route 1 dev s1 && has_entries neighbour 1 dev s1 && inside relay ip maddress show dev s1 | grep -w ff02::1:2
+}
+# The relay agent is paused, so it sees only the final state of the interface.
+survives() { # TEXT IP-COMMAND...
+  kill -STOP "$(cat "$STATE/relay.pid")"
+  printf '%s\n' "${@:2}" | inside relay ip -batch -
+  kill -CONT "$(cat "$STATE/relay.pid")"
+  check "routes, neighbours and groups return after $1" within 10 is_repaired
+}
+table_handles() { inside relay nft -a list ruleset | grep ^table; }
+handles=$(table_handles)
+survives "an MTU below the minimum of IPv6" "link set s1 mtu "{1200,1500}
+survives "the same while it is down" "link set s1 "{down,"mtu 1200","mtu 1500",up}
+survives "a new MAC address" "link set s1 address 02:00:00:00:00:71"
+survives "the removal of the last IPv4 address" "address "{add,delete}" 10.99.0.1/24 dev s1"
+inside relay ip -batch - <<<$'address add 10.99.0.1/24 dev s1\naddress add 2001:db8:99::1/64 dev s1'
+is_own() { inside relay nft list set netdev "$1" own | grep -Fw "$2"; }
+check "the guard learns a new IPv4 address" within 10 is_own leasehold 10.99.0.1
+check "and a new IPv6 address" within 10 is_own leasehold6 2001:db8:99::1
+check "none of this recreates its tables" test "$handles" = "$(table_handles)"
+check "both lines are still served" lease_lines 2
+survives "the interface was recreated" "link delete s1" "link add s1 up type veth peer name spare" "link set spare up"
+
+while read -r _ lease; do
+  server admin server1 lease release --yes "$lease" &>>"$WORK/checks.out"
+done < <(grep ^c2 "$WORK/leases")
+check "releases at the server remove the routes" within 10 has_entries route 0 dev s2
+failures() { [ "$(grep -cE "$1" "$STATE/relay.log")" = "$2" ]; } # PATTERN COUNT
+check "bulk and active leasequery work over TLS" failures 'changes_not_followed|bulk_leasequery_failed' 0
+
+for name in ppp0 ppp1; do
+  printf '%s\n' "tuntap add $name mode tun" "link set $name up" "address add fe80::1/64 dev $name" | inside relay ip -batch -
+done
+check "a point-to-point link gets leases" inside relay python3 lines.py 46 ppp0
+check "and routes" has_entries route 1 dev ppp0
+check "one that should be filtered is refused with the reason" within 10 says 'ppp1: UNSUPPORTED.*guard = "off"' status
+check "and counted" within 10 has_unserved 1
+relay stop
+relay reboot
+rm "$STATE"/relay/subscribers*
+inside relay ip route flush proto 67
+relay start
+check "leasequery restores the routes of a point-to-point link" within 10 has_entries route 1 dev ppp0
+relay stop
+start_lines 1 "$(tls_section agent ca && echo 'server_name = "other.example"')"
+check "a certificate for another name is refused" within 10 failures 'changes_not_followed.*handshake failed' 2
+relay stop
+
+# The recipe of docs/reference/relay.md.
+./lab.sh plug server1 lan0 clients
+inside server1 ip address add 2001:db8:1::5/64 dev lan0 nodad
+sed -n '/^## Run on the DHCP server/,/^```$/p' ../../docs/reference/relay.md |
+  sed -e '1,/^```/d' -e '$d' -e "/^servers/a state_dir = '$STATE/local'" >"$WORK/local.toml"
+grep -v source_port "$WORK/local.toml" >"$WORK/conflict.toml"
+check "on the server's machine, the error suggests a source port" \
+  grep "port 547 .* set source_port = 1547" <(inside server1 timeout 60 "$RELAY_BIN" run "$WORK/conflict.toml" 2>&1)
+ip netns exec "$LAB-server1" "$RELAY_BIN" run "$WORK/local.toml" 2>"$STATE/local.out" &
+agent=$!
+read -r _ prefix < <(inside client2 python3 lines.py 6 eth0)
+check "with it, a prefix gets its route" grep "$prefix via fe80::2 dev lan0" <(inside server1 ip -6 route show proto 67)
+check "and bulk leasequery works" within 10 grep table6_recovered "$STATE/local.out"
+kill $agent
+wait $agent

@@ -1,0 +1,71 @@
+#!/usr/bin/env bash
+# relay_scale.sh: leasehold-relay with thousands of dual-stack interfaces, under the limits of its systemd unit.
+#
+# It prints the cost of a tenth of the interfaces and of all of them, and then flaps links.
+# Environment: RELAY_INTERFACES=4000, RELAY_FLAPS=10000; LEASEHOLD_BIN, RELAY_BIN, default: debug/ in the
+# target folder; KEEP=1 keeps the work folder.
+# Exit status: 0 all checks passed, or nothing could be checked here; 1 a check failed.
+set -euo pipefail
+cd "$(dirname "$0")"
+export LAB=lhscale$$ LEASE=86400
+SUITE="relay scale"
+ALL=${RELAY_INTERFACES:-4000} FLAPS=${RELAY_FLAPS:-10000}
+TENTH=$((ALL / 10))
+# shellcheck source=lines.sh
+. ./lines.sh
+server fresh
+# A machine with a lower hard limit makes the test stricter.
+limit=$(sed -n 's/^LimitNOFILE=//p' ../../ops/deploy/leasehold-relay.service)
+ulimit -n "$limit" 2>/dev/null || echo "the open file limit is $(ulimit -Hn) instead of $limit"
+
+process() { echo "/proc/$(cat "$STATE/relay.pid")"; }
+descriptors() { find "$(process)/fd" -mindepth 1 | wc -l; }
+memory_kib() { awk '/^RssAnon/ { print $2 }' "$(process)/status"; }
+cpu_ms() { awk -v hertz="$(getconf CLK_TCK)" '{ print int(($14 + $15) * 1000 / hertz) }' "$(process)/stat"; }
+is_at_most() { [ "$("$1")" -le "$2" ]; }
+
+declare -A cost
+measure() { # INTERFACES
+  # With a new relay ID, a query for the whole pool would dominate the cost.
+  mkdir -p "$STATE/relay"
+  printf '00030001%012x\n' "$1" >"$STATE/relay/relay-id"
+  start_lines "$1"
+  check "all $1 interfaces are open" within 300 has_unserved 0
+  check "every line gets an address and a prefix" lease_lines "$1"
+  check "and its routes" has_entries route "$1"
+  check "both families are filtered" test "$(says '^guard6? +only subscriber traffic' status | wc -l)" = 2
+  for figure in descriptors memory_kib cpu_ms; do
+    cost[$figure,$1]=$($figure)
+    echo "      $1 interfaces: $figure ${cost[$figure,$1]}"
+  done
+}
+# flap ROUND: a tenth of the links go down and up, and the relay agent sees both changes
+flap() {
+  local first=$(($1 % 10 * TENTH + 1)) step
+  for step in down:$TENTH up:0; do
+    seq -f "link set s%.0f ${step%:*}" $first $((first + TENTH - 1)) | inside relay ip -batch -
+    within 300 has_unserved "${step#*:}"
+  done
+}
+
+add_lines 1 $TENTH
+measure $TENTH
+relay stop
+relay forget
+add_lines $((TENTH + 1)) "$ALL"
+measure "$ALL"
+# Quadratic growth would be a factor of 100.
+for bound in descriptors:10 memory_kib:12 cpu_ms:25; do
+  figure=${bound%:*} factor=${bound#*:}
+  check "$figure grows by a factor of at most $factor" test "${cost[$figure,$ALL]}" -le $((factor * ${cost[$figure,$TENTH]}))
+done
+
+# The first flap of each link starts the threads that close sockets, and fills the allocator's caches.
+for round in {0..9}; do flap "$round"; done
+memory=$(memory_kib) cpu=$(cpu_ms)
+for ((round = 0; round * TENTH < FLAPS; round++)); do flap "$round"; done
+check "after $FLAPS flaps, all routes are back" within 60 has_entries route "$ALL"
+check "no descriptor has leaked" within 60 is_at_most descriptors "${cost[descriptors,$ALL]}"
+check "memory is within 10% and 1 MiB of $memory KiB" within 60 is_at_most memory_kib $((memory * 11 / 10 + 1024))
+echo "      after the flaps: descriptors $(descriptors), memory_kib $(memory_kib), cpu_ms +$(($(cpu_ms) - cpu))"
+check "every line is still served" lease_lines "$ALL"
