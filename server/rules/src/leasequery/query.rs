@@ -3,7 +3,21 @@
 use replication_ledger::{
     Binding, ClientKey, HardwareAddress, Host, LeasequeryKind, Reservation, Subnet, VpnAddress,
 };
+use server_wire::Message;
 use std::net::Ipv4Addr;
+
+/// Returns the hardware address that a query uses as a key, in any dialect and over any transport.
+// Some requestors set htype and hlen in every query, and leave chaddr zero.
+pub(crate) fn hardware_key(query: &Message<'_>) -> Option<HardwareAddress> {
+    let (htype, chaddr) = (query.header.htype, query.header.chaddr());
+    chaddr.iter().any(|octet| *octet != 0).then(|| HardwareAddress::new(htype, chaddr))
+}
+
+/// Returns the query of a datagram without any key: one for its all-zero chaddr, if hlen is set.
+pub(crate) fn by_zero_chaddr<'m>(query: &Message<'_>) -> Option<UdpQuery<'m>> {
+    let (htype, chaddr) = (query.header.htype, query.header.chaddr());
+    (!chaddr.is_empty()).then(|| UdpQuery::Hardware(HardwareAddress::new(htype, chaddr)))
+}
 
 /// A query over UDP, by its key.
 #[derive(Clone, Debug, PartialEq, Eq)]

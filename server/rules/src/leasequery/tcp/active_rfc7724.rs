@@ -3,6 +3,7 @@
 
 use super::bulk::rfc6926::{heading, status};
 use super::message_writer::{AnswerContext, AnswerTemplate, Remark};
+use crate::leasequery::query::hardware_key;
 use crate::leasequery::scope::Scope;
 use replication_ledger::ActiveLeasequerySettings;
 use server_wire::{Message, MessageType, OptionCode, StatusCode};
@@ -74,7 +75,7 @@ pub(crate) fn read(message: &Message<'_>) -> Result<ActiveRequest, ActiveQueryEr
     // It has no key (section 7.3).
     let header = &message.header;
     let has_key = !header.ciaddr.is_unspecified()
-        || header.hlen != 0
+        || hardware_key(message).is_some()
         || message.option(OptionCode::CLIENT_IDENTIFIER).is_some();
     if has_key {
         return malformed("an active leasequery cannot select a client or relay agent");

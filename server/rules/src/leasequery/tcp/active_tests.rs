@@ -386,3 +386,11 @@ fn what_is_set_aside_is_no_lease_in_any_answer() {
     line.go();
     assert_eq!(outline(&line.replies()), [(ACTIVE, reserved)]);
 }
+
+#[test]
+fn a_zero_chaddr_is_not_a_key() {
+    let (mut line, mut ask) = (line(SECURED), active());
+    ask.header.set_chaddr(1, &[0; 6]);
+    line.send(&ask);
+    assert!(!matches!(line.go(), Next::Close(_)));
+}

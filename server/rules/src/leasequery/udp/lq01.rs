@@ -12,11 +12,9 @@ use super::{AnswerPlan, write_associated};
 use crate::leasequery::binding_options::{
     self, BindingOptions, Ends, OF_THE_LEASE, PermittedOptions,
 };
-use crate::leasequery::query::{Finding, FoundBinding, UdpQuery};
+use crate::leasequery::query::{Finding, FoundBinding, UdpQuery, by_zero_chaddr, hardware_key};
 use crate::policy::parameters::Parameters;
-use replication_ledger::{
-    ClientKey, HardwareAddress, LeasequerySettings, ReservationKey, Reserved, VpnAddress,
-};
+use replication_ledger::{ClientKey, LeasequerySettings, ReservationKey, Reserved, VpnAddress};
 use server_wire::{Header, Message, MessageWriter, OptionCode, Written};
 
 /// Returns the key of the query. `None` if there is none.
@@ -30,14 +28,13 @@ pub(super) fn read<'m>(message: &Message<'_>) -> Option<UdpQuery<'m>> {
     let client = message
         .client_identifier()
         .map(|identifier| ClientKey::from_identifier(identifier.as_octets()));
-    let hardware = (header.hlen != 0).then(|| HardwareAddress::new(header.htype, header.chaddr()));
-    match (hardware, client) {
+    match (hardware_key(message), client) {
         (Some(hardware), Some(client)) => {
             Some(UdpQuery::HardwareAndClientIdentifier(hardware, client))
         }
         (Some(hardware), None) => Some(UdpQuery::Hardware(hardware)),
         (None, Some(client)) => Some(UdpQuery::ClientIdentifier(client)),
-        (None, None) => None,
+        (None, None) => by_zero_chaddr(message),
     }
 }
 

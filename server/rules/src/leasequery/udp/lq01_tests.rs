@@ -339,3 +339,20 @@ fn an_address_that_left_the_configuration_is_unknown() {
     assert_eq!(answer_to(&mut fixture, &draft(by_address(address))).message_type, DraftUnknown);
     assert_eq!(answer_to(&mut fixture, &draft(by_hardware(1))).message_type, DraftUnknown);
 }
+
+// proves
+#[test]
+fn a_zero_chaddr_is_not_a_second_key_in_any_dialect() {
+    let (mut fixture, address) = fixture();
+    let mut found_by = |mut query: Ask| {
+        query.header.set_chaddr(1, &[0; 6]);
+        let reply = answer_to(&mut fixture, &query);
+        (reply.message_type, reply.header.ciaddr)
+    };
+    for query in [by_address(address), by_identifier(b"\0cpe"), ask().relay(b"\x02\x05cm-77")] {
+        assert_eq!(found_by(query), (LeaseActive, address));
+    }
+    assert_eq!(found_by(draft(by_identifier(b"\0cpe"))), (DraftKnown, address));
+    assert_eq!(found_by(ask()).0, MessageType::LeaseUnknown);
+    assert_eq!(found_by(draft(ask())).0, DraftUnknown);
+}

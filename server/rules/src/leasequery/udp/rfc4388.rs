@@ -4,8 +4,8 @@ use super::{AnswerPlan, UdpDialect, write_associated};
 use crate::leasequery::binding_options::{
     self, BindingOptions, Ends, OF_THE_LEASE, PermittedOptions,
 };
-use crate::leasequery::query::{Finding, FoundBinding, UdpQuery};
-use replication_ledger::{ClientKey, HardwareAddress};
+use crate::leasequery::query::{Finding, FoundBinding, UdpQuery, by_zero_chaddr, hardware_key};
+use replication_ledger::ClientKey;
 use server_wire::{Message, MessageWriter, OptionCode, SubOptionCode, Written};
 
 /// Returns the key of the query. `None` if the message is no query of these documents.
@@ -14,18 +14,16 @@ use server_wire::{Message, MessageWriter, OptionCode, SubOptionCode, Written};
 pub(super) fn read<'m>(message: &'m Message<'m>) -> (UdpDialect, Option<UdpQuery<'m>>) {
     let header = &message.header;
     let by_address = !header.ciaddr.is_unspecified();
-    let by_hardware = header.hlen != 0;
-    let query = match (by_address, by_hardware, message.client_identifier()) {
-        (true, false, None) => Some(UdpQuery::Address(header.ciaddr)),
-        (false, true, None) => {
-            Some(UdpQuery::Hardware(HardwareAddress::new(header.htype, header.chaddr())))
-        }
-        (false, false, Some(identifier)) => {
+    let query = match (by_address, hardware_key(message), message.client_identifier()) {
+        (true, None, None) => Some(UdpQuery::Address(header.ciaddr)),
+        (false, Some(hardware), None) => Some(UdpQuery::Hardware(hardware)),
+        (false, None, Some(identifier)) => {
             Some(UdpQuery::ClientIdentifier(ClientKey::from_identifier(identifier.as_octets())))
         }
-        (false, false, None) => {
-            return (UdpDialect::Rfc6148, remote_id(message).map(UdpQuery::RemoteId));
-        }
+        (false, None, None) => match (remote_id(message), by_zero_chaddr(message)) {
+            (None, Some(query)) => Some(query),
+            (remote_id, _) => return (UdpDialect::Rfc6148, remote_id.map(UdpQuery::RemoteId)),
+        },
         _ => None,
     };
     (UdpDialect::Rfc4388, query)

@@ -1,9 +1,8 @@
 //! A bulk query in the form that both dialects share, and the reasons for an incomplete answer.
 
+use crate::leasequery::query::hardware_key;
 use crate::leasequery::scope::Scope;
-use replication_ledger::{
-    Binding, BindingKey, HardwareAddress, LeasequeryKind, Timestamp, VpnAddress,
-};
+use replication_ledger::{Binding, BindingKey, LeasequeryKind, Timestamp, VpnAddress};
 use server_wire::{Message, OptionCode, SubOptionCode};
 
 /// A bulk query.
@@ -123,8 +122,7 @@ impl Keys {
     pub(crate) fn from_message(message: &Message<'_>) -> Keys {
         let header = &message.header;
         let mut found = Vec::new();
-        if header.hlen != 0 {
-            let hardware = HardwareAddress::new(header.htype, header.chaddr());
+        if let Some(hardware) = hardware_key(message) {
             found.push((LeasequeryKind::Mac, Target::Key(BindingKey::Hardware(hardware))));
         }
         if let Some(identifier) = message.option(OptionCode::CLIENT_IDENTIFIER) {

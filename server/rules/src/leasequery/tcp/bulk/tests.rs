@@ -358,3 +358,14 @@ fn authentication_of_messages_is_not_looked_at() {
     assert_eq!(outline(&replies), [(ACTIVE, address), (DONE, NOWHERE)]);
     assert!(replies.iter().all(|reply| reply.option(90).is_none()));
 }
+
+#[test]
+fn a_zero_chaddr_is_not_a_key() {
+    let mut line = line();
+    lease(line.fixture(), 1, b"relay-1", b"cm-1");
+    for mut ask in [bulk(), bulk().by_relay_id(b"relay-1")] {
+        let expected = outline(&line.ask(&ask));
+        ask.header.set_chaddr(1, &[0; 6]);
+        assert_eq!(outline(&line.ask(&ask)), expected);
+    }
+}
