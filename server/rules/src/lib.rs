@@ -33,6 +33,7 @@ mod policy;
 mod records;
 mod revocation;
 mod sightings;
+mod subscriber_line;
 mod takeover;
 mod v4;
 pub mod v6;

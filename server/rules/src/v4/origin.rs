@@ -14,10 +14,12 @@
 
 use crate::context::DecisionContext;
 use crate::network_index::NetworkIndex;
+use crate::subscriber_line::SubscriberLine;
+use crate::v4::parsed_message::RelayOptions;
 use crate::v4::request::Request;
 use crate::v4::subnet_selection;
 use crate::why::drop_reason::DropReason;
-use replication_ledger::{Binding, LedgerView, Line, Settings, VpnAddress};
+use replication_ledger::{Binding, LedgerView, Settings, VpnAddress};
 use server_wire::Message;
 use std::net::Ipv4Addr;
 
@@ -62,13 +64,20 @@ pub(crate) fn check_place<V: LedgerView>(
     request: &Request<'_>,
     context: &DecisionContext<'_, V>,
 ) -> Result<(), DropReason> {
-    let (relay, address) = (&request.relay, binding.address);
-    let is_there = if request.is_relayed() {
-        let giaddr = request.message.header.giaddr;
-        Line::new(giaddr, relay.remote_id, relay.circuit_id) == binding.line()
-    } else if request.arrival.link.is_some() {
+    let address = binding.address;
+    let is_on_link = || {
         let link = subnet_selection::select(request, context);
-        link.is_some_and(|link| link.subnet_of(address.ip).is_some())
+        link.is_some_and(|link| link.vpn == address.vpn && link.subnet_of(address.ip).is_some())
+    };
+    let is_there = if request.is_relayed() {
+        let RelayOptions { circuit_id, remote_id, subscriber_id, .. } = request.relay;
+        // An Agent Remote ID is globally unique (RFC 3046 section 3.2). Other lines belong to a link.
+        SubscriberLine::of(binding).admits(SubscriberLine { circuit_id, remote_id, subscriber_id })
+            && (remote_id.is_some()
+                || request.message.header.giaddr == binding.giaddr
+                || is_on_link())
+    } else if request.arrival.link.is_some() {
+        is_on_link()
     } else {
         // The message is a unicast of the client, or of its relay agent.
         request.arrival.source == address.ip || request.arrival.source == binding.giaddr

@@ -139,3 +139,19 @@ fn a_client_beyond_its_rate_is_told_what_it_has_and_gets_nothing_new() {
     let binding = fixture.table.binding(at(address)).expect("a binding");
     assert_eq!((binding.state, &binding.client), (BindingState::Active, &client(1)));
 }
+
+#[test]
+fn redundant_relay_agents_are_one_place_and_their_lines_stay_distinct() {
+    let lines: [&[u8]; 3] = [b"\x01\x01a\x06\x01x", b"\x01\x01b\x06\x01x", b"\x01\x01a\x06\x01y"];
+    let mut fixture = Fixture::new();
+    let ack = take(&mut fixture, |ask| ask.relay(lines[0]), 1).expect("an address");
+    let address = ack.header.yiaddr;
+    for end in [Ask::new(Release, 1).ciaddr(address), Ask::new(Decline, 1).address(50, address)] {
+        let mut is_accepted = |giaddr, line| {
+            let ask = end.clone().address(54, OUR_ID).giaddr(ip(giaddr)).relay(line);
+            matches!(fixture.see(&ask), Seen::Recorded(_))
+        };
+        assert_eq!(lines.map(|line| is_accepted("10.9.0.2", line)), [true, false, false]);
+        assert!(!is_accepted("10.0.0.2", lines[0]), "from another link");
+    }
+}

@@ -4,6 +4,7 @@ use super::{Decided, Intent};
 use crate::allocation::offers::Offers;
 use crate::allocation::quarantine::end_declined;
 use crate::context::DecisionContext;
+use crate::subscriber_line::SubscriberLine;
 use crate::v6::allocation::{Search, place_of, pools_len};
 use crate::v6::answer::LeaseReply;
 use crate::v6::association::Association;
@@ -11,7 +12,7 @@ use crate::v6::reply::{IaReply, ReplyPlan};
 use crate::v6::request::Request;
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{
-    Binding, BindingState, Command, Details6, LedgerView, Line, Prefix6, RecentEnds, stable_hash_64,
+    Binding, BindingState, Command, Details6, LedgerView, Prefix6, RecentEnds, stable_hash_64,
 };
 use server_wire::v6::{IaLease, IaType, MessageType, StatusCode};
 
@@ -30,28 +31,25 @@ pub(super) fn release<'m, V: LedgerView>(
     if context.globals().recent_ends.contains(exchange, context.now) {
         return Ok(Intent::Reply(success(request, unknown)));
     }
+    let mut is_refused = false;
     for ia in ias.iter().filter(|ia| ia.is_for_addresses() || !is_decline) {
         let search = Search { request: &request, ia, context, earlier: &[] };
-        let mut is_known = false;
+        let (mut is_known, mut reason) = (false, DropReason::NoBinding);
         for (binding, held) in ia.named_options().filter_map(|lease| running(&search, &lease)) {
-            check_place(binding, held, &request)?;
+            if let Err(refusal) = check_place(binding, held, &request) {
+                (reason, is_refused) = (refusal, true);
+                continue;
+            }
             is_known = true;
             ended.push(held.prefix);
-            commands.push(if is_decline {
-                // [V-33]
-                let subnet = link.subnet_of(held.prefix.address).unwrap_or(link.named);
-                let (seconds, len) =
-                    (subnet.clients.quarantine_seconds, pools_len(link, IaType::Address));
-                end_declined(binding, seconds, len, context, offers)
-            } else {
-                let Binding { address, ref client, changed_index, .. } = *binding;
-                offers.settle(address);
-                Command::Release { address, client: client.clone(), base_index: changed_index }
+            commands.push(match is_decline {
+                true => declining(binding, held, &search, offers),
+                false => releasing(binding, offers),
             });
         }
         // [AV-S7]
         if !is_known && context.mode.commits() {
-            unknown.push(IaReply::refusing(ia, StatusCode::NO_BINDING, DropReason::NoBinding));
+            unknown.push(IaReply::refusing(ia, StatusCode::NO_BINDING, reason));
         }
     }
     let plan = success(request, unknown);
@@ -63,6 +61,8 @@ pub(super) fn release<'m, V: LedgerView>(
     match (commands.len(), record) {
         // The client repeats its message, which the member that knows the lease may have missed.
         (0, _) if !context.mode.commits() => Err(DropReason::LeaseUncertain),
+        // The exchange is not recorded: its copy from the lease's own relay agent must still count.
+        (0, _) if is_refused => Ok(Intent::Reply(plan)),
         // [AV-Q3] This member may not have applied the lease yet. After the Reply, the client can
         // get it again before another server's copy arrives.
         (0, Some(record)) if named.any(is_on_link) => {
@@ -76,6 +76,26 @@ pub(super) fn release<'m, V: LedgerView>(
             Ok(Intent::Promise { commands, reply })
         }
     }
+}
+
+/// Returns the command that releases a lease.
+pub(super) fn releasing(binding: &Binding, offers: &mut Offers) -> Command {
+    let Binding { address, ref client, changed_index, .. } = *binding;
+    offers.settle(address);
+    Command::Release { address, client: client.clone(), base_index: changed_index }
+}
+
+// [V-33]
+fn declining<V: LedgerView>(
+    binding: &Binding,
+    held: &Details6,
+    search: &Search<'_, '_, V>,
+    offers: &mut Offers,
+) -> Command {
+    let link = search.request.link;
+    let subnet = link.subnet_of(held.prefix.address).unwrap_or(link.named);
+    let (seconds, len) = (subnet.clients.quarantine_seconds, pools_len(link, IaType::Address));
+    end_declined(binding, seconds, len, search.context, offers)
 }
 
 fn success<'m>(request: Request<'m>, unknown: Vec<IaReply<'m>>) -> ReplyPlan<'m> {
@@ -120,8 +140,13 @@ pub(super) fn check_place(
     };
     let is_on_link =
         !link.is_elsewhere(held) && (place_of(link, held.prefix).is_some() || has_no_subnet());
-    // An imported lease has no line, and a link without lines may have several relay agents.
-    let line = binding.line();
-    let is_on_line = matches!(line, Line::Unnamed6(_)) || line == request.line();
+    let sender = SubscriberLine {
+        circuit_id: request.parsed.interface_id(),
+        remote_id: request.parsed.remote_id(),
+        subscriber_id: request.parsed.subscriber_id,
+    };
+    // An imported lease has no line.
+    let line = SubscriberLine::of(binding);
+    let is_on_line = line == SubscriberLine::default() || line.admits(sender);
     if is_on_link && is_on_line { Ok(()) } else { Err(DropReason::NotFromClient) }
 }

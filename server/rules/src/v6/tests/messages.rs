@@ -151,9 +151,11 @@ fn release_ends_only_own_leases_and_only_from_their_line() {
     let other = fixture.reply(&Ask::solicit(2).behind("a").then(Type::RELEASE, &leases));
     assert_eq!(other.statuses(), [StatusCode::NO_BINDING; 2]);
     for forger in [router(1), router(1).behind("b"), router(1).behind("a").on(SECOND_LINK)] {
+        let reply = fixture.reply(&forger.then(Type::RELEASE, &leases));
+        assert_eq!(reply.option(13), Some(&[0, 0][..]));
         assert_eq!(
-            fixture.serve(&forger.then(Type::RELEASE, &leases)),
-            Err(DropReason::NotFromClient)
+            (reply.statuses(), reply.summary.reason),
+            (vec![StatusCode::NO_BINDING], "not_from_client")
         );
     }
     let reply = fixture.reply(&client.then(Type::RELEASE, &leases).only(PD));
@@ -162,6 +164,36 @@ fn release_ends_only_own_leases_and_only_from_their_line() {
     assert_eq!(fixture.binding(leases[1]).state, BindingState::Released);
     fixture.free(leases[1]);
     assert_eq!(fixture.obtain(&client), leases);
+}
+
+#[test]
+fn redundant_relay_agents_are_one_place_and_their_lines_stay_distinct() {
+    let on_line =
+        |port, login| Ask::solicit(1).only(NA).relayed_with(18, port).relayed_with(38, login);
+    for message_type in [Type::RELEASE, Type::DECLINE] {
+        let mut fixture = Fixture6::new().upgraded();
+        let leases = fixture.obtain(&on_line(b"a", b"x"));
+        // All are copies of one exchange, so the refused ones must not suppress the last.
+        let has_ended =
+            [on_line(b"b", b"x"), on_line(b"a", b"y"), on_line(b"a", b"x")].map(|ask| {
+                fixture.reply(&ask.on("2001:db8:1::2").then(message_type, &leases));
+                fixture.binding(leases[0]).state != BindingState::Active
+            });
+        assert_eq!(has_ended, [false, false, true]);
+    }
+}
+
+#[test]
+fn a_refused_ia_does_not_stop_the_release_of_another() {
+    let mut fixture = Fixture6::new();
+    let address = fixture.obtain(&Ask::solicit(1).only(NA).behind("a"))[0];
+    let leases = [address, fixture.obtain(&router(1).behind("b"))[0]];
+    let reply = fixture.reply(&Ask::solicit(1).behind("b").then(Type::RELEASE, &leases));
+    assert_eq!(reply.statuses(), [StatusCode::NO_BINDING]);
+    assert_eq!(
+        leases.map(|it| fixture.binding(it).state),
+        [BindingState::Active, BindingState::Released]
+    );
 }
 
 // proves [V-33]
