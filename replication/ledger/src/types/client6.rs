@@ -77,6 +77,11 @@ impl ClientKey {
         matches!(self.identity_kind(), Some(BY_REMOTE_ID | BY_SUBSCRIBER_ID | BY_INTERFACE_ID))
     }
 
+    /// True if the key names an interface of one particular relay agent.
+    pub fn names_relay_interface(&self) -> bool {
+        self.identity_kind() == Some(BY_INTERFACE_ID)
+    }
+
     /// The variant of [`Identity6`] that the key was made from. None for IPv4.
     pub(crate) fn identity_kind(&self) -> Option<u8> {
         self.octets().get(2).copied().filter(|_| self.is_ipv6())

@@ -49,15 +49,39 @@ impl<'v> Lease<'v> {
                 || subnets().is_some_and(|(one, other)| is_same_link(one, other)))
     }
 
-    /// True if the relay data of either lease leads to the client of both.
+    /// True if the relay data of either lease leads to the client of both. Redundant relay agents
+    /// differ in their Relay-ID, so it counts only under `identify_by = "interface-id"`.
     pub(super) fn shares_line(self, other: Lease<'_>) -> bool {
         fn line(lease: Lease<'_>) -> (Option<Ipv6Addr>, [Option<&[u8]>; 3]) {
             let peer = lease.details.path().hops().last().map(|hop| hop.peer_address);
-            let codes = [OptionCode::INTERFACE_ID, OptionCode::REMOTE_ID, OptionCode::RELAY_ID];
+            let codes =
+                [OptionCode::INTERFACE_ID, OptionCode::REMOTE_ID, OptionCode::SUBSCRIBER_ID];
             (peer, codes.map(|code| lease.relay_option(code)))
         }
+        let is_per_relay = [self, other].iter().any(|it| it.binding.client.names_relay_interface());
+        let shares_relay =
+            || self.relay_option(OptionCode::RELAY_ID) == other.relay_option(OptionCode::RELAY_ID);
         self.binding.hardware == other.binding.hardware
-            && (self.details.path() == other.details.path() || line(self) == line(other))
+            && (self.details.path() == other.details.path()
+                || line(self) == line(other) && (!is_per_relay || shares_relay()))
+    }
+
+    /// True for a prefix that was given a preferred lifetime of 0: its pool no longer serves its
+    /// link, and its IA has a replacement among `leases`.
+    pub(super) fn is_deprecated(self, leases: &[Lease<'_>], settings: &Settings6) -> bool {
+        let Lease { binding, details } = self;
+        let replaces = |other: &Lease<'_>| {
+            other.binding.cltt > binding.cltt && other.binding.client == binding.client
+        };
+        let delegates =
+            |subnet| settings.prefix_pools_of(subnet).any(|it| it.delegates(details.prefix));
+        let has_left = |own| {
+            let mut shared = settings.subnets.iter().filter(|other| is_same_link(own, other));
+            !(delegates(own) || own.network.is_some() && shared.any(delegates))
+        };
+        leases.iter().any(replaces)
+            && settings.prefix_pool_of(details.vpn(), details.prefix).is_some()
+            && self.subnet(settings).is_some_and(has_left)
     }
 }
 

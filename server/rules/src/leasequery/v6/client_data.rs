@@ -66,7 +66,10 @@ pub(super) fn write(
     let has_line = leases.iter().all(|lease| lease.shares_line(newest));
     writer.nested(OptionCode::CLIENT_DATA, |writer| {
         writer.option(OptionCode::CLIENT_ID, newest.details.duid());
-        leases.iter().for_each(|lease| write_lease(writer, *lease, requested, moment));
+        for &lease in leases {
+            let is_deprecated = lease.is_deprecated(leases, &moment.globals.settings.ipv6);
+            write_lease(writer, lease, is_deprecated, requested, moment);
+        }
         writer.option(
             OptionCode::CLT_TIME,
             &seconds_between(newest.binding.cltt, moment.now).to_be_bytes(),
@@ -90,6 +93,7 @@ pub(super) fn write(
 fn write_lease(
     writer: &mut Writer<'_>,
     lease: Lease<'_>,
+    is_deprecated: bool,
     requested: &[OptionCode],
     moment: &Moment<'_>,
 ) {
@@ -98,7 +102,8 @@ fn write_lease(
     // [AV-S5] The promise lasts longer than the client was told.
     let told = binding.until.lease_seconds_left(binding.cltt).saturating_sub(REPLY_SECONDS);
     let valid = if lease.runs(now) { told.saturating_sub(elapsed).max(1) } else { 0 };
-    let preferred = details.preferred_seconds.saturating_sub(elapsed).min(valid);
+    let preferred = if is_deprecated { 0 } else { details.preferred_seconds };
+    let preferred = preferred.saturating_sub(elapsed).min(valid);
     let prefix = details.prefix;
     let option = match prefix.is_address() {
         true => IaLease::address(prefix.address),

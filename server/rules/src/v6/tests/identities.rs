@@ -253,4 +253,5 @@ fn a_lease_that_gets_lifetimes_of_zero_is_revoked_in_the_ledger() {
     let reply = fixture.reply(&client.then(Type::RENEW, &old));
     assert_eq!((reply.leases(), reply.revoked()), (vec![reserved], old.clone()));
     assert_eq!(fixture.binding(old[0]).state, BindingState::Reset);
+    assert_eq!(fixture.query(reserved), [(reserved, true)]);
 }

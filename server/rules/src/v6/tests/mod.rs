@@ -4,6 +4,7 @@ mod allocation;
 mod availability;
 mod extensions;
 mod identities;
+mod leasequery;
 mod messages;
 mod names;
 mod options;
