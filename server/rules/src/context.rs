@@ -112,8 +112,8 @@ impl<'a, V: LedgerView> DecisionContext<'a, V> {
     }
 
     /// Stores the subnet and the classes of a DHCPv6 client.
-    pub(crate) fn found6(&self, subnet: &Subnet6, classes: ClassSet) {
-        let subnet6 = Some((subnet.vpn.number(), subnet.prefix));
+    pub(crate) fn found6(&self, subnet: Option<&Subnet6>, classes: ClassSet) {
+        let subnet6 = subnet.map(|subnet| (subnet.vpn.number(), subnet.prefix));
         self.findings.set(Findings { subnet6, classes, ..Findings::default() });
     }
 

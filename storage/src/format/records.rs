@@ -69,6 +69,7 @@ fields! {
     Settings6 {
         since 7: 1 options, 2 subnets, 3 prefix_pools, 4 server_duid, 5 former_server_duids,
             6 permitted_relays;
+        since 8: 7 unknown_link;
     }
     Subnet6 {
         since 7: 1 prefix, 2 vpn, 3 network, 4 pools, 5 prefix_pools, 6 relays, 7 interface_ids,

@@ -36,7 +36,7 @@ pub(crate) fn evidence(
         });
         Evidence {
             has_ipv4: !globals.settings.subnets.is_empty(),
-            has_ipv6: !globals.settings.ipv6.subnets.is_empty(),
+            has_ipv6: globals.settings.ipv6.serves_clients(),
             unshared: unshared.collect(),
             servers: watch.servers(),
             gaps,

@@ -142,7 +142,7 @@ impl PacketPath {
     fn missing_sections(&self, view: &impl LedgerView) -> Vec<String> {
         let settings = &view.globals().settings;
         let ipv4 = (!self.has_ipv4 && !settings.subnets.is_empty()).then_some("dhcp");
-        let ipv6 = (self.recent6.is_none() && !settings.ipv6.subnets.is_empty()).then_some("dhcp6");
+        let ipv6 = (self.recent6.is_none() && settings.ipv6.serves_clients()).then_some("dhcp6");
         ipv4.into_iter().chain(ipv6).map(str::to_owned).collect()
     }
 }

@@ -136,6 +136,10 @@ impl Options6 {
         }
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     /// True if both set one option.
     pub(crate) fn overlaps(&self, other: &Options6) -> bool {
         self.0.keys().any(|key| other.0.contains_key(key))

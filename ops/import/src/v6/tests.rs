@@ -44,6 +44,17 @@ fn docsis_and_remote_id_mac_sources_are_translated() {
 }
 
 #[test]
+fn keas_global_options_still_reach_links_without_a_subnet() {
+    let options = r#""option-data": [{"name": "dns-servers", "data": "2001:db8::53"}]"#;
+    let subnets = r#""subnet6": [{"subnet": "2001:db8:1::/64"}]"#;
+    let import =
+        |parts: &[&str]| kea(&format!(r#"{{"Dhcp6": {{{}}}}}"#, parts.join(",")), KEA_LEASES);
+    check(import(&[options]), &["answer_unknown_links = true"]);
+    check(import(&[options, subnets]), &["answer_unknown_links = true"]);
+    assert!(!import(&[subnets]).expect("it is valid").network.contains("answer_unknown_links"));
+}
+
+#[test]
 fn one_site_is_imported_alike_from_both_servers() {
     for import in [kea(KEA, KEA_LEASES), dhcpd(None, DHCPD, [DHCPD_LEASES, ""])] {
         check(

@@ -44,12 +44,13 @@ impl Index6 {
             index.host_scopes.push(ipv4.chain(ipv6).collect());
             index.add(position, subnet);
         }
+        let mut served = subnets.iter().chain(settings.ipv6.unknown_link.as_deref());
+        index.has_rates = served.any(|subnet| subnet.clients.rates != Default::default());
         index
     }
 
     fn add(&mut self, position: SubnetPosition, subnet: &Subnet6) {
         let vpn = subnet.vpn.number();
-        self.has_rates |= subnet.clients.rates != Default::default();
         self.vpns.extend(subnet.vpn.identifier().map(|identifier| (identifier.into(), vpn)));
         for relay in &subnet.relays {
             self.relays.entry((vpn, *relay)).or_insert(position);

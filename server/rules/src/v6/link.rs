@@ -5,7 +5,7 @@ use crate::context::DecisionContext;
 use crate::network_index::SubnetPosition;
 use crate::v4::subnet_selection::GLOBAL_VPN;
 use replication_ledger::{Details6, LedgerView, MessageRates, Settings6, Subnet6, VpnNumber};
-use server_wire::v6::OptionCode;
+use server_wire::v6::{MessageType, OptionCode};
 use std::net::Ipv6Addr;
 
 /// The sender of the VSS option that has chosen the VPN. The reply returns the option to it.
@@ -24,19 +24,25 @@ pub(super) struct Link<'a> {
     pub(super) vpn_source: VpnSource,
     /// The subnet that the message names. Its rules count for the message as a whole.
     pub(super) named: &'a Subnet6,
-    /// All subnets, the named one first.
+    /// All subnets, the named one first. Empty for an unknown link.
     pub(super) positions: &'a [SubnetPosition],
 }
 
 impl<'a> Link<'a> {
-    /// Returns the link of the client. `None` if no subnet is configured for it.
+    /// Returns the link of the client. `None` if the message is not served there.
     pub(super) fn of<V: LedgerView>(
         parsed: &ParsedMessage<'_>,
         context: &DecisionContext<'a, V>,
     ) -> Option<Link<'a>> {
         let settings = &context.settings().ipv6;
         let (vpn, vpn_source) = vpn_of(parsed, context)?;
-        let position = named_subnet(parsed, vpn, context)?;
+        let Some(position) = named_subnet(parsed, vpn, context) else {
+            // [V-31] Options need no subnet.
+            let is_served = parsed.packet.message.message_type == MessageType::INFORMATION_REQUEST
+                && vpn == VpnNumber::GLOBAL;
+            let named = settings.unknown_link.as_deref().filter(|_| is_served)?;
+            return Some(Link { settings, vpn, vpn_source, named, positions: &[] });
+        };
         let (named, positions) = (settings.subnets.get(position)?, context.index.v6.link(position));
         Some(Link { settings, vpn, vpn_source, named, positions })
     }

@@ -47,7 +47,7 @@ impl<'m> Request<'m> {
             return Err(DropReason::OtherServerDuid);
         }
         let link = Link::of(parsed, context).ok_or(DropReason::NoSubnet)?;
-        context.found6(link.named, ClassSet::default());
+        context.found6(link.subnets().next(), ClassSet::default());
         Ok(Request {
             parsed,
             message,
@@ -78,7 +78,7 @@ impl<'m> Request<'m> {
             index.reservations(link.settings, link.positions, &keys),
         );
         self.classes = super::classes::of(self);
-        context.found6(link.named, self.classes);
+        context.found6(link.subnets().next(), self.classes);
         let is_ignored = self.classes.of(self.settings).any(|class| class.is_ignored);
         if is_ignored { Err(DropReason::IgnoredClass) } else { Ok(()) }
     }
@@ -154,7 +154,8 @@ impl<'m> Request<'m> {
         if self.host.is_some_and(|host| host.is_blocked) {
             return Err(DropReason::Blocked);
         }
-        let is_served = self.link.subnets().any(|subnet| self.is_served_by(subnet));
+        let is_served = self.is_served_by(self.link.named)
+            || self.link.subnets().any(|subnet| self.is_served_by(subnet));
         if is_served { Ok(()) } else { Err(DropReason::NotKnown) }
     }
 }

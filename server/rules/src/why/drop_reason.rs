@@ -121,7 +121,8 @@ table! {
     NoSubnet => "no_subnet",
         "No subnet is configured for this client's link. In network.toml, check that the relay \
          agent's address matches a subnet's `prefix` or `relays` setting, and that the client's \
-         VPN matches that subnet's `vpn` setting.";
+         VPN matches that subnet's `vpn` setting. For stateless DHCPv6 without subnets, enable \
+         `clients6.answer_unknown_links`.";
     /// All addresses of the client's pools are taken.
     NoAddress => "no_address",
         "All pools available to this client are exhausted. Add a pool, or run `leasehold lease \

@@ -8,7 +8,8 @@ use crate::expression::Names;
 use crate::network::clients::ClientKeys;
 use crate::value;
 use ops_config_file::{ConfigValue, Section};
-use replication_ledger::{ClientRules6, Conditional6, OptionValue6, Settings6};
+use replication_ledger::{ClientRules6, Conditional6, OptionValue6, Prefix6, Settings6, Subnet6};
+use std::net::Ipv6Addr;
 
 #[derive(Clone, Default)]
 pub(in crate::network) struct Layer6 {
@@ -17,6 +18,7 @@ pub(in crate::network) struct Layer6 {
     /// Options of the whole cluster are kept in [`Settings6`] instead.
     pub(super) options: Vec<OptionValue6>,
     pub(super) conditionals: Vec<Conditional6>,
+    answers_unknown_links: bool,
 }
 
 impl Layer6 {
@@ -29,7 +31,25 @@ impl Layer6 {
         if let Some(relays) = clients.as_mut().and_then(|keys| keys.take("permitted_relays")) {
             settings.permitted_relays = relays.parse_each(value::prefix6);
         }
-        Layer6::default().with(root.section("lease6"), clients, Vec::new())
+        let item = clients.as_mut().and_then(|keys| keys.take("answer_unknown_links"));
+        let answers_unknown_links = item.and_then(|item| item.boolean()).unwrap_or(false);
+        Layer6 { answers_unknown_links, ..Layer6::default() }.with(
+            root.section("lease6"),
+            clients,
+            Vec::new(),
+        )
+    }
+
+    /// Returns [`Settings6::unknown_link`], with the settings of the cluster's level.
+    pub(super) fn unknown_link(&self, ipv4: &ClientKeys) -> Option<Box<Subnet6>> {
+        self.answers_unknown_links.then(|| {
+            Box::new(Subnet6 {
+                // A registration could not be checked against the link's prefixes.
+                clients: ClientRules6 { address_registration: false, ..self.client_rules(ipv4) },
+                conditionals: self.conditionals.clone(),
+                ..Subnet6::new(Prefix6::new(Ipv6Addr::UNSPECIFIED, 0))
+            })
+        })
     }
 
     /// Adds the conditional settings of this level, which may name classes.
@@ -74,6 +94,7 @@ impl Layer6 {
             lifetimes: lifetimes.unwrap_or(self.lifetimes),
             clients: clients.map_or_else(|| self.clients.clone(), |keys| self.clients.with(keys)),
             options: options::within(options, &self.options),
+            answers_unknown_links: self.answers_unknown_links,
         }
     }
 

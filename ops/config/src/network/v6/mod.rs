@@ -46,6 +46,7 @@ pub(super) fn read<'a>(
     own.server_duid = root.take("server_duid").and_then(|item| item.parse(value::duid));
     own.former_server_duids = values(&placed(root.take("former_server_duids"), value::duid));
     own.options = options::read(root.section("options6"), &cluster.definitions.ipv6);
+    own.unknown_link = cluster.ipv6.unknown_link(&cluster.clients);
     let prefix_pools = PrefixPools::read(root.take("prefix_pool"), cluster);
     let subnets = listed(root.take("subnet6"));
     let mut subnets: Vec<_> =

@@ -48,6 +48,18 @@ fn a_file_without_ipv6_has_no_ipv6_settings() {
 }
 
 #[test]
+fn unknown_links_get_the_global_settings() {
+    let settings = read(
+        "[clients6]\nanswer_unknown_links = true\nknown_only = true\naddress_registration = true\n\
+         [[when6]]\nmatch = 'exists option6.vendor-class'\noptions.dns-servers = ['2001:db8::53']",
+    );
+    let link = settings.ipv6.unknown_link.expect("it is enabled");
+    assert!(link.clients.known_only && !link.clients.address_registration);
+    assert_eq!(link.conditionals.len(), 1);
+    refused(&format!("{SUBNET}clients.answer_unknown_links = true"), "unknown key");
+}
+
+#[test]
 fn the_examples_of_the_pages_are_valid() {
     let pages = [
         include_str!("../../../../../docs/reference/configuration.md"),

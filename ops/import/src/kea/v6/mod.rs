@@ -82,7 +82,16 @@ impl Importer6<'_, '_> {
         for class in &mut self.network.classes {
             class.condition = vendor::rewrite(&class.condition, vendor::by_class_name);
         }
+        self.keep_stateless_service();
         section.finish(&mut self.common.report);
+    }
+
+    /// Kea answers an Information-request with its global options even if no subnet matches.
+    fn keep_stateless_service(&mut self) {
+        let Network6 { parameters, subnets, .. } = &mut self.network;
+        if subnets.is_empty() || !parameters.options.is_empty() {
+            parameters.common.set_client("answer_unknown_links", true);
+        }
     }
 
     /// Reads the objects of a list.

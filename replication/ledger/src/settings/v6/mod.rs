@@ -26,6 +26,9 @@ pub struct Settings6 {
     pub former_server_duids: Vec<Octets>,
     /// The source addresses of relay agents. Empty if the operator has not listed them.
     pub permitted_relays: Vec<Prefix6>,
+    /// The settings for Information-requests from links without a subnet, in the form of a subnet
+    /// `::/0` without pools. None if they are not answered.
+    pub unknown_link: Option<Box<Subnet6>>,
 }
 
 /// A DHCPv6 option to send, with its encoded value. In a list, only the codes of options that may
@@ -144,6 +147,11 @@ impl Class6 {
 }
 
 impl Settings6 {
+    /// True if any DHCPv6 client can be served.
+    pub fn serves_clients(&self) -> bool {
+        !self.subnets.is_empty() || self.unknown_link.is_some()
+    }
+
     /// The position in [`Settings6::subnets`] of the subnet that contains the address.
     pub fn subnet_position(&self, vpn: VpnNumber, address: Ipv6Addr) -> Option<usize> {
         position_around(&self.subnets, |it| (it.vpn.number(), it.prefix), vpn, address)

@@ -310,3 +310,24 @@ fn a_client_is_remembered_with_its_prefix_and_its_malformed_messages() {
         assert_eq!(found, [("unreadable", "", "option_malformed"), ("solicit", "advertise", "")]);
     }
 }
+
+// proves [V-31]
+#[test]
+fn an_unknown_link_gets_only_options_and_only_if_that_is_enabled() {
+    let mut fixture = Fixture6::with(|it| it.ipv6.subnets.clear());
+    let ask = information_request().with(6, &[0, 23]);
+    assert_eq!(fixture.serve(&ask), Err(DropReason::NoSubnet));
+    let mut link = Box::new(Subnet6::new(lease("::/0")));
+    fixture.configure(|it| it.ipv6.unknown_link = Some(link.clone()));
+    assert_eq!(fixture.reply(&ask).option(23), Some(&[53; 16][..]));
+    for message_type in [Type::SOLICIT, Type::CONFIRM, Type::REBIND] {
+        let stateful = Ask::solicit(1).then(message_type, &[lease("2001:db8:1::5")]);
+        assert_eq!(fixture.serve(&stateful), Err(DropReason::NoSubnet));
+    }
+    let direct = Ask { relays: Vec::new(), ..ask };
+    fixture.arrival = FROM_LINK;
+    assert!(fixture.reply(&direct).option(23).is_some());
+    link.clients.known_only = true;
+    fixture.configure(|it| it.ipv6.unknown_link = Some(link));
+    assert_eq!(fixture.serve(&direct), Err(DropReason::NotKnown));
+}
