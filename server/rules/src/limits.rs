@@ -154,6 +154,10 @@ pub const RECONFIGURES_MAX: usize = 65_536;
 /// advertisements. The history keeps a record beyond its end, which the client chooses.
 pub const REGISTERED_SECONDS_MAX: u32 = 30 * 86_400;
 
+/// A registered address may be held for this many seconds even if leases are shorter. Clients refresh
+/// the registration of a static address every four hours (RFC 9686 section 4.6.2).
+pub const REGISTERED_HOLD_SECONDS: u32 = 5 * 3600;
+
 /// For so long after its last message, no client gets the source address of a DHCPv6 relay agent.
 pub const RELAY_KNOWN_SECONDS: u32 = 24 * 3600;
 

@@ -1,5 +1,5 @@
 //! An address that a client has chosen itself and reports (RFC 9686). It is no promise and has no
-//! key: only the history and the events get it.
+//! key: only the history and the events get it. A separate `Bind` holds an address of a pool.
 
 use crate::{
     ClientKey, Details6, HardwareAddress, Holding, IaType, Identity6, LeaseKey, MemberId, Octets,

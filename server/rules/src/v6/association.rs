@@ -2,8 +2,11 @@
 
 use super::request::Request;
 use crate::limits::{IAS_ANSWERED_MAX, IAS_PER_TYPE, LEASES_PER_IA_MAX};
-use replication_ledger::{Claim, Claim6, ClientKey, Identity6, LeaseKey, Prefix6, ReservationKey};
+use replication_ledger::{
+    Claim, Claim6, ClientKey, Identity6, LeaseKey, Prefix6, ReservationKey, stable_hash_64,
+};
 use server_wire::v6::{Ia, IaLease, IaType};
+use std::net::Ipv6Addr;
 
 /// One IA_NA or IA_PD of a message.
 #[derive(Debug)]
@@ -46,6 +49,20 @@ impl<'m> Association<'m> {
         all
     }
 
+    /// Returns the IA under which the address of an ADDR-REG-INFORM is stored. The message has no
+    /// IA option, and its IA Address stands at the top level.
+    pub(super) fn of_registration(request: &Request<'m>) -> Association<'m> {
+        let (iaid, options) =
+            (registration_iaid(request.parsed.client_address()), request.message.options);
+        let identity = Identity6::Duid(request.duid, iaid);
+        Association {
+            sent: Ia { ia_type: IaType::Address, iaid, t1: 0, t2: 0, options },
+            client: ClientKey::ipv6(replication_ledger::IaType::Address, identity),
+            is_first: false,
+            is_surplus: false,
+        }
+    }
+
     pub(super) fn is_for_addresses(&self) -> bool {
         self.sent.ia_type == IaType::Address
     }
@@ -78,4 +95,10 @@ impl<'m> Association<'m> {
         let ipv6 = Some(Claim6 { vpn, prefix, duid, iaid, hardware: &request.hardware });
         Claim { address, client: &self.client, reservation, ipv6 }
     }
+}
+
+/// Returns the IAID of a registered address. It differs for each address, so that each one counts
+/// towards the limits, and it distinguishes a registration from an assigned lease.
+pub(super) fn registration_iaid(address: Ipv6Addr) -> u32 {
+    stable_hash_64(address.octets()) as u32
 }

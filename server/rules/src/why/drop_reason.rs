@@ -601,7 +601,8 @@ table! {
     /// The client may not choose the address that it reports.
     RegistrationRefused => "registration_refused",
         "The client's address registration was rejected for one of these reasons: the address is \
-         already leased, it differs from the message's source address, or it belongs neither to a \
+         already leased or is reserved for another client, \
+         it differs from the message's source address, or it belongs neither to a \
          subnet on the client's link nor to the client's delegated prefix. If routers advertise \
          the address's prefix on the link, add that prefix as a `[[subnet6]]` in the link's shared \
          network.";

@@ -90,7 +90,8 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         best.map(|(_, choice)| choice)
     }
 
-    fn wished(&self, lease: Prefix6, offers: &mut Offers) -> Option<Choice<'a>> {
+    /// Returns a lease of a pool that the client names, if it may choose that one.
+    pub(in crate::v6) fn wished(&self, lease: Prefix6, offers: &mut Offers) -> Option<Choice<'a>> {
         let choice = self.usable(lease, offers).filter(|choice| choice.reservation.is_none())?;
         let mut ranges = choice.pool?.keys(&self.context.globals().spaces);
         let (keys, _) = ranges.find(|(keys, _)| keys.contains(choice.key))?;

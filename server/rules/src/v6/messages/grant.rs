@@ -9,8 +9,8 @@ use crate::v6::request::Request;
 use crate::v6::{names, parameters, reconfigure};
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{
-    Bind, BindingState, Command, Details6, Device6, IaType, LedgerView, Octets, Prefix6, Refusal,
-    VALID_SECONDS_MIN, is_new_conflict,
+    Bind, BindingState, Command, Details6, Device6, IaType, LedgerView, LimitedClasses, Octets,
+    Prefix6, Refusal, VALID_SECONDS_MIN, is_new_conflict,
 };
 use server_wire::v6::MessageType;
 use std::sync::Arc;
@@ -118,10 +118,14 @@ fn command(
     // [AV-S5] [V-40] The client counts from the Reply, so the promise outlasts the valid lifetime.
     let mut bind = Box::new(Bind::ipv6(choice.key, client.clone(), request.hardware, details));
     bind.names = names::requested(request, grant);
-    let classes = request.classes.of(request.settings);
-    bind.classes = classes.filter_map(|class| class.limited6(IaType::of(choice.prefix))).collect();
+    bind.classes = limited_classes(request, IaType::of(choice.prefix));
     bind.reservation = choice.reservation.cloned();
     if choice.is_adopted { Command::Adopt(bind) } else { Command::Bind(bind) }
+}
+
+/// Returns the client's classes that limit this type of lease.
+pub(super) fn limited_classes(request: &Request<'_>, ia_type: IaType) -> LimitedClasses {
+    request.classes.of(request.settings).filter_map(|class| class.limited6(ia_type)).collect()
 }
 
 /// Returns what the ledger stores of the client.

@@ -82,7 +82,10 @@ fn decide_for_client<'m, V: LedgerView>(
     if request.message.message_type == MessageType::RENEW {
         offers.reconfigures.renews(&request);
     }
-    let ias = Association::all(&request);
+    let ias = match request.message.message_type {
+        MessageType::ADDR_REG_INFORM => vec![Association::of_registration(&request)],
+        _ => Association::all(&request),
+    };
     if !responsibility::answers(&request, &ias, context, offers) {
         return Err(DropReason::NotMyBucket);
     }

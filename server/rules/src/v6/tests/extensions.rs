@@ -101,7 +101,7 @@ fn registration(number: u16, address: &str, seconds: u32) -> Ask {
 
 // proves
 #[test]
-fn a_registration_is_recorded_and_takes_no_lease() {
+fn a_registration_in_a_large_pool_is_only_recorded() {
     let mut fixture = with_rules(|it| it.address_registration = true);
     let asking = information_request().with(6, &[0, 148]);
     assert_eq!(fixture.reply(&asking).option(148), Some(&[][..]));
@@ -146,4 +146,87 @@ fn a_client_registers_only_an_address_that_it_may_choose() {
     assert_eq!(fixture.serve(&valid()), Err(DropReason::NotMyBucket));
     fixture.cluster.mode = Mode::Isolated;
     assert_eq!(fixture.serve(&valid()), Err(DropReason::RegistrationWithoutQuorum));
+}
+
+const IN_POOL: &str = "2001:db8:1::10";
+
+/// Returns a fixture whose first link has the pool ::10 to ::1f, and records registrations.
+fn with_small_pool(change: impl FnOnce(&mut Subnet6)) -> Fixture6 {
+    let fixture = Fixture6::with(|settings| {
+        let subnet = &mut settings.ipv6.subnets[0];
+        subnet.pools = vec![AddressPool6::new(lease("2001:db8:1::10/124").range())];
+        subnet.clients.address_registration = true;
+        change(subnet);
+    });
+    fixture.upgraded()
+}
+
+fn is_held(fixture: &Fixture6, address: &str) -> bool {
+    fixture.cluster.table.binding6(VpnNumber::GLOBAL, lease(address)).is_some_and(Binding::is_held)
+}
+
+// proves
+#[test]
+fn a_registered_address_of_a_pool_is_held_for_its_lifetime() {
+    let (mut fixture, address) = (with_small_pool(|_| {}), [lease(IN_POOL)]);
+    let request = |number| Ask::solicit(number).only(NA).then(Type::REQUEST, &address);
+    for (seconds, held) in [(600, 600), (u32::MAX, 86_400)] {
+        fixture.reply(&registration(1, IN_POOL, seconds).behind("a"));
+        assert_eq!(fixture.binding(address[0]).ipv6().map(|it| it.valid_seconds), Some(held));
+    }
+    fixture.cluster.pass(300);
+    assert_ne!(fixture.reply(&request(2)).leases(), address);
+    let before = fixture.binding(address[0]).clone();
+    for (number, line, seconds) in [(2, "a", 0), (2, "a", 600), (1, "b", 0), (1, "b", 600)] {
+        fixture.reply(&registration(number, IN_POOL, seconds).behind(line));
+        assert_eq!(*fixture.binding(address[0]), before);
+    }
+    fixture.reply(&registration(1, IN_POOL, 0).behind("a"));
+    fixture.free(address[0]);
+    assert_eq!(fixture.reply(&request(3)).leases(), address);
+}
+
+#[test]
+fn registrations_obey_the_line_limit_and_displace_no_lease() {
+    let mut fixture = with_small_pool(|it| it.clients.addresses_per_line_max = Some(2));
+    let from_device = |ask: Ask| ask.behind("a").relayed_with(79, &[0, 1, 2, 0, 0, 0, 0, 1]);
+    let leased = fixture.obtain(&from_device(Ask::solicit(1).only(NA)))[0].address.to_string();
+    fixture.cluster.pass(600);
+    let addresses = [&leased[..], "2001:db8:1::18", "2001:db8:1::19"];
+    for address in &addresses[1..] {
+        fixture.reply(&from_device(registration(2, address, 600)));
+    }
+    assert_eq!(addresses.map(|it| is_held(&fixture, it)), [true, true, false]);
+}
+
+#[test]
+fn a_registration_holds_nothing_that_a_request_could_not_get() {
+    let changes: [fn(&mut Subnet6); 2] =
+        [|it| it.clients.known_only = true, |it| it.clients.identify_by = IdentifyBy::RemoteId];
+    for mut fixture in changes.map(with_small_pool) {
+        fixture.reply(&registration(1, IN_POOL, 600).behind("a"));
+        assert!(!is_held(&fixture, IN_POOL));
+    }
+}
+
+#[test]
+fn only_its_client_registers_a_reserved_address() {
+    let own = Reservation6::new(ReservationKey::Duid(duid(1).into()));
+    let reservation = Reservation6 { address: Some(lease(IN_POOL).address), ..own };
+    let mut fixture = with_small_pool(|it| it.reservations.push(reservation));
+    assert_eq!(fixture.serve(&registration(2, IN_POOL, 600)), Err(DropReason::RegistrationRefused));
+    fixture.reply(&registration(1, IN_POOL, 600));
+    assert!(!is_held(&fixture, IN_POOL));
+}
+
+#[test]
+fn only_the_owner_of_a_free_address_holds_it() {
+    let (mut fixture, foreign) = (with_small_pool(|_| {}), "2001:db8:1::18");
+    fixture.give_away("2001:db8:1::18/125");
+    assert_eq!(fixture.serve(&registration(1, foreign, 600)), Err(DropReason::NotMyBucket));
+    fixture.cluster.give_buckets_to(2);
+    fixture.reply(&registration(2, IN_POOL, 600));
+    fixture.cluster.serving.clear();
+    fixture.reply(&registration(1, foreign, 600));
+    assert_eq!([IN_POOL, foreign].map(|it| is_held(&fixture, it)), [true, false]);
 }
