@@ -89,7 +89,8 @@ fields! {
         since 7: 1 identify_by, 2 mac_from, 3 hold_seconds, 4 rapid_commit, 5 preference,
             6 known_only, 7 quarantine_seconds, 8 addresses_per_line_max, 9 prefixes_per_line_max,
             10 rates, 11 reconfigure, 12 address_registration, 13 fqdn, 14 name_suffix, 15 names;
-        since 8: 16 addresses_per_mac_max, 17 prefixes_per_mac_max, 18 ias_per_type_max;
+        since 8: 16 addresses_per_mac_max, 17 prefixes_per_mac_max, 18 ias_per_type_max,
+            20 global_and_local;
     }
     Class6 { since 7: 1 options, 2 lifetimes, 3 addresses, 4 prefixes; }
     ClassLimits6 { since 7: 1 total, 2 per_line; }

@@ -1,5 +1,6 @@
 //! The identity associations (IAs) of a message, each with the client key of its lease.
 
+use super::link::Link;
 use super::request::Request;
 use crate::limits::{IAS_ANSWERED_MAX, IAS_PER_TYPE, LEASES_PER_IA_MAX};
 use replication_ledger::{
@@ -8,8 +9,22 @@ use replication_ledger::{
 use server_wire::v6::{Ia, IaLease, IaType};
 use std::net::Ipv6Addr;
 
-/// One IA_NA or IA_PD of a message.
-#[derive(Debug)]
+/// The addresses that one half of a split IA_NA stands for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Half {
+    Global,
+    /// fc00::/7 (RFC 4193).
+    UniqueLocal,
+}
+
+impl Half {
+    pub(super) fn of(address: Ipv6Addr) -> Half {
+        if address.is_unique_local() { Half::UniqueLocal } else { Half::Global }
+    }
+}
+
+/// One IA_NA or IA_PD of a message. It gets at most one lease.
+#[derive(Clone, Debug)]
 pub(super) struct Association<'m> {
     pub(super) sent: Ia<'m>,
     pub(super) client: ClientKey,
@@ -17,6 +32,8 @@ pub(super) struct Association<'m> {
     pub(super) is_first: bool,
     /// It is beyond the number of IAs that get leases.
     pub(super) is_surplus: bool,
+    /// `None` unless the IA_NA was split to get two addresses.
+    pub(super) half: Option<Half>,
 }
 
 impl<'m> Association<'m> {
@@ -44,6 +61,7 @@ impl<'m> Association<'m> {
                 client,
                 is_first: rank == 0,
                 is_surplus: rank >= served_max,
+                half: None,
             });
         }
         all
@@ -60,6 +78,7 @@ impl<'m> Association<'m> {
             client: ClientKey::ipv6(replication_ledger::IaType::Address, identity),
             is_first: false,
             is_surplus: false,
+            half: None,
         }
     }
 
@@ -67,15 +86,29 @@ impl<'m> Association<'m> {
         self.sent.ia_type == IaType::Address
     }
 
+    /// False for an address that belongs to the other half of the IA.
+    pub(super) fn covers(&self, address: Ipv6Addr) -> bool {
+        self.half.is_none_or(|half| half == Half::of(address))
+    }
+
     /// Returns the options that name a lease. One with the address zero is only a hint.
     pub(super) fn named_options(&self) -> impl Iterator<Item = IaLease<'m>> + Clone + use<'m> {
-        self.sent.leases().take(LEASES_PER_IA_MAX).filter(|lease| !lease.address.is_unspecified())
+        let half = self.half;
+        self.sent.leases().take(LEASES_PER_IA_MAX).filter(move |lease| {
+            !lease.address.is_unspecified()
+                && half.is_none_or(|half| half == Half::of(lease.address))
+        })
     }
 
     /// Returns the leases that the client has or wishes for.
     // [V-38] Its lifetimes, T1 and T2 are never read.
     pub(super) fn named(&self) -> impl Iterator<Item = Prefix6> + Clone + use<'m> {
         self.named_options().map(|lease| Prefix6::new(lease.address, lease.length))
+    }
+
+    /// True if it names an address that is in no subnet of the link.
+    pub(super) fn names_foreign_address(&self, link: Link<'_>) -> bool {
+        self.is_for_addresses() && self.named().any(|it| link.subnet_of(it.address).is_none())
     }
 
     /// Returns the length that the client prefers: its hint, or else that of a prefix that it names.

@@ -1,7 +1,7 @@
 //! The content of an Advertise or a Reply, and its encoding.
 
 use super::allocation::Choice;
-use super::association::Association;
+use super::association::{Association, Half};
 use super::link::VpnSource;
 use super::parameters;
 use super::request::Request;
@@ -29,6 +29,7 @@ pub(super) struct Grant<'m> {
 pub(super) struct IaReply<'m> {
     ia_type: IaType,
     pub(super) iaid: u32,
+    pub(super) half: Option<Half>,
     pub(super) lease: Option<Grant<'m>>,
     /// Leases that get lifetimes of 0.
     pub(super) revoked: Vec<Prefix6>,
@@ -43,7 +44,16 @@ impl<'m> IaReply<'m> {
     pub(super) fn empty(ia: &Association<'_>) -> IaReply<'m> {
         let (ia_type, iaid) = (ia.sent.ia_type, ia.sent.iaid);
         let (revoked, deprecated) = Default::default();
-        IaReply { ia_type, iaid, lease: None, revoked, deprecated, status: None, reason: None }
+        IaReply {
+            ia_type,
+            iaid,
+            half: ia.half,
+            lease: None,
+            revoked,
+            deprecated,
+            status: None,
+            reason: None,
+        }
     }
 
     pub(super) fn refusing(
@@ -63,31 +73,27 @@ impl<'m> IaReply<'m> {
         IaReply::refusing(ia, status, reason)
     }
 
-    fn write(&self, writer: &mut Writer<'_>, (t1, t2): (u32, u32), excludes: bool) {
+    fn write_content(&self, writer: &mut Writer<'_>, excludes: bool) {
         let option = |lease: Prefix6| IaLease {
             ia_type: self.ia_type,
             ..IaLease::prefix(lease.address, lease.len)
         };
-        writer.ia(self.ia_type, self.iaid, t1, t2, |writer| {
-            if let Some(Grant { choice, lifetimes, .. }) = &self.lease {
-                let lease = option(choice.prefix)
-                    .lasting(lifetimes.preferred_seconds, lifetimes.valid_seconds);
-                //
-                let excluded = choice
-                    .pool
-                    .filter(|_| excludes)
-                    .and_then(|pool| pool.excluded_from(choice.prefix));
-                writer.lease_excluding(&lease, excluded.map(|it| (it.address, it.len)));
-            }
-            for (prefix, valid_seconds) in &self.deprecated {
-                writer.lease(&option(*prefix).lasting(0, *valid_seconds));
-            }
-            self.revoked.iter().for_each(|lease| writer.lease(&option(*lease)));
-            if let Some(status) = self.status {
-                // Clients log the text, and the page of reasons explains it.
-                writer.status(status, self.reason.map_or("", DropReason::as_str));
-            }
-        });
+        if let Some(Grant { choice, lifetimes, .. }) = &self.lease {
+            let lease =
+                option(choice.prefix).lasting(lifetimes.preferred_seconds, lifetimes.valid_seconds);
+            //
+            let excluded =
+                choice.pool.filter(|_| excludes).and_then(|pool| pool.excluded_from(choice.prefix));
+            writer.lease_excluding(&lease, excluded.map(|it| (it.address, it.len)));
+        }
+        for (prefix, valid_seconds) in &self.deprecated {
+            writer.lease(&option(*prefix).lasting(0, *valid_seconds));
+        }
+        self.revoked.iter().for_each(|lease| writer.lease(&option(*lease)));
+        if let Some(status) = self.status {
+            // Clients log the text, and the page of reasons explains it.
+            writer.status(status, self.reason.map_or("", DropReason::as_str));
+        }
     }
 }
 
@@ -179,8 +185,12 @@ impl<'m> ReplyPlan<'m> {
             writer.option(OptionCode::CLIENT_ID, duid);
         }
         writer.option(OptionCode::SERVER_ID, message.server_id.unwrap_or(server_duid));
-        let (timers, excludes) = (self.timers(), message.requests(OptionCode::PREFIX_EXCLUDE));
-        self.ias.iter().for_each(|ia| ia.write(writer, timers, excludes));
+        let ((t1, t2), excludes) = (self.timers(), message.requests(OptionCode::PREFIX_EXCLUDE));
+        for parts in self.ias.chunk_by(|one, next| one.half.is_some() && next.half.is_some()) {
+            writer.ia(parts[0].ia_type, parts[0].iaid, t1, t2, |writer| {
+                parts.iter().for_each(|part| part.write_content(writer, excludes));
+            });
+        }
         let preference = link.named.clients.preference;
         match (message.message_type, self.message_type) {
             // [V-17]

@@ -44,6 +44,7 @@ impl ClientKeys6 {
         set("rapid_commit", &mut own.rapid_commit);
         set("reconfigure", &mut own.reconfigure);
         set("address_registration", &mut own.address_registration);
+        set("global_and_local", &mut own.global_and_local);
         if let Some(item) = section.take("identify_by") {
             own.identify_by =
                 item.parse(|text| value::choice(text, IDENTITIES)).unwrap_or_default();

@@ -60,6 +60,12 @@ fn unknown_links_get_the_global_settings() {
 }
 
 #[test]
+fn a_second_dynamic_address_is_off_by_default() {
+    let subnets = read(&format!("{SUBNET}{OTHER}clients.global_and_local = true")).ipv6.subnets;
+    assert!(!subnets[0].clients.global_and_local && subnets[1].clients.global_and_local);
+}
+
+#[test]
 fn the_examples_of_the_pages_are_valid() {
     let pages = [
         include_str!("../../../../../docs/reference/configuration.md"),

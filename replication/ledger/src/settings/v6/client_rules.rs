@@ -81,6 +81,8 @@ pub struct ClientRules6 {
     pub reconfigure: bool,
     /// Clients may register addresses that they chose themselves (RFC 9686).
     pub address_registration: bool,
+    /// An IA_NA gets a global and a unique local address even if they are not both reserved.
+    pub global_and_local: bool,
     /// Replies answer the Client FQDN option (RFC 4704 section 6).
     pub fqdn: bool,
     /// The domain that completes a name that is not fully qualified; empty for none.
@@ -114,6 +116,7 @@ impl ClientRules6 {
             rates: ipv4.rates,
             reconfigure: false,
             address_registration: false,
+            global_and_local: false,
             fqdn: ipv4.fqdn,
             name_suffix: ipv4.name_suffix,
             names: ipv4.names,

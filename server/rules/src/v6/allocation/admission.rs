@@ -156,6 +156,8 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         };
         // The new lease replaces only one of the IA's own.
         let own = || self.own_records().any(|(it, _)| is_counted(it)).into();
-        quota.is_line_full(limit, leased, quota.offered_on(circuit, offers), own)
+        // The offer to the other half of a split IA has the same client key.
+        let of_other_half = if self.ia.half.is_some() { quota.uncommitted } else { 0 };
+        quota.is_line_full(limit, leased, quota.offered_on(circuit, offers) + of_other_half, own)
     }
 }

@@ -73,8 +73,10 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
             .or_else(|| ordered.find_map(|pool| self.new_lease(pool, offers)))
     }
 
-    fn permitted_pools(&self) -> impl Iterator<Item = Pool<'a>> + Clone {
-        pools(self.request.link, self.ia.sent.ia_type).filter(|pool| self.check_pool(*pool).is_ok())
+    pub(in crate::v6) fn permitted_pools(&self) -> impl Iterator<Item = Pool<'a>> + Clone {
+        pools(self.request.link, self.ia.sent.ia_type).filter(|pool| {
+            self.ia.covers(pool.subnet.prefix.address) && self.check_pool(*pool).is_ok()
+        })
     }
 
     /// Returns the IA's running lease, or else its newest one that it may still have.

@@ -43,7 +43,8 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         let (request, link) = (self.request, self.request.link);
         let place =
             place_of(link, prefix).filter(|_| prefix.is_address() == self.ia.is_for_addresses());
-        let (subnet, pool) = place.ok_or(DropReason::NotOnLink)?;
+        let (subnet, pool) =
+            place.filter(|_| self.ia.covers(prefix.address)).ok_or(DropReason::NotOnLink)?;
         request.check_admitted()?;
         let reservation =
             request.reserved().find(|(lease, _)| *lease == prefix).map(|(_, key)| key);
@@ -198,7 +199,8 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         let by_duid = by_duid.into_iter().flatten().filter(move |it| it.client != *client);
         recent(view.bindings_of_client(client)).chain(by_duid).filter_map(|binding| {
             let prefix = binding.ipv6().filter(|it| it.vpn() == request.link.vpn)?.prefix;
-            self.is_own(binding, prefix).then_some((binding, prefix))
+            (self.ia.covers(prefix.address) && self.is_own(binding, prefix))
+                .then_some((binding, prefix))
         })
     }
 }

@@ -1,5 +1,6 @@
 //! Decides about the messages of clients (RFC 9915 sections 16 and 18.3).
 
+mod address_pair;
 mod grant;
 mod registration;
 mod release;

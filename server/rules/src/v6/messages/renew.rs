@@ -4,10 +4,10 @@
 //! they need certain knowledge. An IA that is left out stays with the client until its lifetime
 //! ends, and so does an IA that the client leaves out: some renew each in a message of its own.
 
-use super::Decided;
 use super::grant::{check_authority, conflict, granting, promise};
 use super::release::check_place;
 use super::solicit::assign;
+use super::{Decided, address_pair};
 use crate::allocation::offers::Offers;
 use crate::context::DecisionContext;
 use crate::revocation::Revocation;
@@ -43,6 +43,8 @@ pub(super) fn renew<'m, V: LedgerView>(
     offers: &mut Offers,
 ) -> Decided<'m> {
     check_authority(context)?;
+    let split = address_pair::split(&request, ias, context, offers);
+    let ias = split.as_deref().unwrap_or(ias);
     let (mut replies, mut reason) = (Vec::with_capacity(ias.len()), None);
     let mut records = Vec::new();
     for ia in ias {
@@ -58,6 +60,7 @@ pub(super) fn renew<'m, V: LedgerView>(
             Err(uncertain) => reason = reason.or(Some(uncertain)),
         }
     }
+    address_pair::join(ias, &mut replies);
     // [V-30] [AV-S7] A Reply that says nothing about the client's leases would end its attempts.
     let has_news = |ia: &IaReply<'_>| {
         ia.lease.is_some() || !ia.revoked.is_empty() || ia.status == Some(StatusCode::NO_BINDING)

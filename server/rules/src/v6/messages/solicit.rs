@@ -1,7 +1,7 @@
 //! Solicit and Request (RFC 9915 sections 18.3.1 and 18.3.2): a client asks for new leases.
 
 use super::grant::{check_authority, granting, promise};
-use super::{Decided, Intent};
+use super::{Decided, Intent, address_pair};
 use crate::allocation::offers::Offers;
 use crate::context::DecisionContext;
 use crate::limits::PARTIAL_AFTER_SECONDS;
@@ -11,7 +11,7 @@ use crate::v6::reply::{IaReply, ReplyPlan};
 use crate::v6::request::Request;
 use crate::v6::responsibility::bucket_owner;
 use crate::why::drop_reason::DropReason;
-use replication_ledger::{LedgerView, Prefix6};
+use replication_ledger::LedgerView;
 use replication_member::Mode;
 use server_wire::v6::{MessageType, OptionCode, StatusCode};
 
@@ -52,19 +52,21 @@ fn assign_all<'m, V: LedgerView>(
     request.check_admitted()?;
     check_authority(context)?;
     let is_request = request.message.message_type == MessageType::REQUEST;
-    let is_foreign = |lease: Prefix6| request.link.subnet_of(lease.address).is_none();
     for ia in ias {
         context.view.prefetch(&ia.client, &request.hardware, request.parsed.remote_id());
     }
+    let split = address_pair::split(&request, ias, context, offers);
+    let ias = split.as_deref().unwrap_or(ias);
     let mut replies = Vec::with_capacity(ias.len());
     for ia in ias {
-        let reply = match is_request && ia.is_for_addresses() && ia.named().any(is_foreign) {
+        let reply = match is_request && ia.names_foreign_address(request.link) {
             // [V-21]
             true => IaReply::refusing(ia, StatusCode::NOT_ON_LINK, DropReason::NotOnLink),
             false => assign(&Search { request: &request, ia, context, earlier: &replies }, offers),
         };
         replies.push(reply);
     }
+    address_pair::join(ias, &mut replies);
     let plan = ReplyPlan::new(request, replies);
     reason_for_silence(&plan, context, offers).map_or(Ok(plan), Err)
 }

@@ -1,5 +1,6 @@
 //! Messages of DHCPv6 clients, decided by one member and applied to a real ledger.
 
+mod address_pair;
 mod allocation;
 mod availability;
 mod extensions;

@@ -1,0 +1,127 @@
+//! A global and a unique local address in one IA_NA.
+
+use super::*;
+
+const LOCAL_POOL: &str = "fd00:1::10/127";
+
+fn reserved() -> [Prefix6; 2] {
+    ["2001:db8:1::7", "fd00:1::7"].map(lease)
+}
+
+/// Adds a unique local subnet to the first link. Client 1 has a reservation in both subnets.
+fn dual_link(global_and_local: bool) -> Fixture6 {
+    let fixture = Fixture6::with(|settings| {
+        let (subnets, pools) =
+            (&mut settings.ipv6.subnets, vec![AddressPool6::new(lease(LOCAL_POOL).range())]);
+        subnets.push(Subnet6 { pools, ..Subnet6::new(lease("fd00:1::/64")) });
+        for (position, address) in [0, 3].into_iter().zip(reserved()) {
+            let (subnet, own) =
+                (&mut subnets[position], Reservation6::new(ReservationKey::Duid(duid(1).into())));
+            subnet.network = Some("lan".into());
+            subnet.clients.global_and_local = global_and_local;
+            subnet.reservations.push(Reservation6 { address: Some(address.address), ..own });
+        }
+    });
+    fixture.upgraded()
+}
+
+fn host(number: u16) -> Ask {
+    Ask::solicit(number).only(NA)
+}
+
+/// Returns the addresses of a reply that has one IA, without a status or lifetimes of 0.
+#[track_caller]
+fn addresses(fixture: &mut Fixture6, ask: &Ask) -> Vec<Prefix6> {
+    let reply = fixture.reply(ask);
+    assert_eq!((reply.statuses(), reply.revoked()), (vec![StatusCode::SUCCESS], vec![]));
+    reply.leases()
+}
+
+#[track_caller]
+fn start(fixture: &mut Fixture6, solicit: &Ask) -> Vec<Prefix6> {
+    let offered = addresses(fixture, solicit);
+    assert_eq!(addresses(fixture, &solicit.then(Type::REQUEST, &offered)), offered);
+    offered
+}
+
+#[test]
+fn by_default_only_reserved_addresses_are_paired() {
+    let mut fixture = dual_link(false);
+    assert_eq!(start(&mut fixture, &host(1)), reserved());
+    assert_eq!(start(&mut fixture, &host(2)).len(), 1);
+}
+
+#[test]
+fn both_addresses_are_extended_reported_and_released() {
+    for (mut fixture, client) in [(dual_link(false), host(1)), (dual_link(true), host(2))] {
+        let pair = start(&mut fixture, &client);
+        assert!(pair.iter().map(|it| it.address.is_unique_local()).eq([false, true]));
+        for mode in [Mode::Isolated, Mode::Quorum] {
+            fixture.cluster.mode = mode;
+            for message_type in [Type::RENEW, Type::REBIND] {
+                fixture.cluster.pass(10);
+                assert_eq!(addresses(&mut fixture, &client.then(message_type, &pair)), pair);
+                assert!(pair.iter().all(|it| fixture.binding(*it).cltt == fixture.cluster.now));
+            }
+        }
+        assert_eq!(fixture.query(pair[1]), [(pair[0], true), (pair[1], true)]);
+        fixture.reply(&client.then(Type::RELEASE, &pair));
+        assert!(pair.iter().all(|it| fixture.binding(*it).state == BindingState::Released));
+    }
+}
+
+#[test]
+fn only_the_declined_address_is_replaced() {
+    let mut fixture = dual_link(true);
+    let old = start(&mut fixture, &host(2));
+    fixture.reply(&host(2).then(Type::DECLINE, &old[1..]));
+    let new = addresses(&mut fixture, &host(2).then(Type::RENEW, &old[..1]));
+    assert!(new[0] == old[0] && new[1] != old[1]);
+}
+
+#[test]
+fn an_exhausted_pool_leaves_the_other_address() {
+    let mut fixture = dual_link(true);
+    assert_eq!([2, 3, 4].map(|number| start(&mut fixture, &host(number)).len()), [2, 2, 1]);
+}
+
+#[test]
+fn both_addresses_count_towards_the_line_limit() {
+    let mut fixture = dual_link(true);
+    fixture.configure(|settings| {
+        settings.ipv6.subnets.iter_mut().for_each(|it| it.clients.addresses_per_line_max = Some(3));
+    });
+    assert_eq!([2, 3].map(|number| start(&mut fixture, &host(number).behind("a")).len()), [2, 1]);
+}
+
+#[test]
+fn a_status_is_for_the_whole_ia() {
+    let mut fixture = dual_link(true);
+    for (message_type, address, status) in [
+        (Type::REQUEST, "fd00:9::1", StatusCode::NOT_ON_LINK),
+        (Type::REBIND, "fd00:1::10", StatusCode::NO_BINDING),
+    ] {
+        let reply = fixture.reply(&host(2).then(message_type, &[lease(address)]));
+        assert_eq!((reply.statuses(), reply.leases()), (vec![status], vec![]));
+    }
+}
+
+// proves [AV-S7]
+#[test]
+fn an_address_that_another_member_may_have_granted_is_left_alone() {
+    let (mut fixture, unseen) = (dual_link(true), lease("fd00:1::10"));
+    fixture.give_away(LOCAL_POOL);
+    fixture.cluster.mode = Mode::Isolated;
+    assert!(fixture.serve(&host(2).then(Type::RENEW, &[unseen])).is_err());
+    let global = start(&mut fixture, &host(2));
+    assert_eq!(addresses(&mut fixture, &host(2).then(Type::RENEW, &[global[0], unseen])), global);
+}
+
+#[test]
+fn two_ias_keep_one_reserved_address_each() {
+    let mut fixture = dual_link(false);
+    let both = Ask { ias: vec![(NA, 1, Vec::new()), (NA, 2, Vec::new())], ..host(1) };
+    assert_eq!(fixture.reply(&both.then(Type::REQUEST, &[])).leases(), reserved());
+    let first = &reserved()[..1];
+    assert_eq!(addresses(&mut fixture, &host(1).then(Type::RENEW, first)), first);
+}
