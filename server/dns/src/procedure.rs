@@ -19,6 +19,8 @@ pub(crate) struct Subject<'a> {
     pub(crate) client: &'a ClientKey,
     /// Addresses of other clients in the other family. They go if the name is replaced.
     pub(crate) displaced: &'a [IpAddr],
+    /// The other address of the client's IA_NA, which has the same name.
+    pub(crate) companion: Option<IpAddr>,
     /// The same machine has a lease in the other family, which maintains that family's record.
     pub(crate) has_twin: bool,
 }
@@ -98,7 +100,7 @@ impl UpdateRequest<'_> {
 
     /// Returns the request about these names of an address, for a server of this zone.
     pub(crate) fn update(self, zone: &DnsZone, subject: Subject<'_>) -> Update {
-        let Subject { records, address, client, displaced, has_twin } = subject;
+        let Subject { records, address, client, displaced, companion, has_twin } = subject;
         let (name, ttl) = (&records.name[..], records.ttl_seconds);
         let a = || address_record(address);
         let owned = || (RecordType::Dhcid, dhcid(client, name).to_vec());
@@ -171,6 +173,9 @@ impl UpdateRequest<'_> {
                 update.requires(&reverse, Prerequisite::Has(pointer()));
                 update.changes(&reverse, ZoneChange::RemoveAll(RecordType::Any));
             }
+        }
+        if let (UpdateRequest::Claim | UpdateRequest::Renew, Some(other)) = (self, companion) {
+            update.changes(name, ZoneChange::Add(ttl, address_record(other)));
         }
         update
     }

@@ -70,7 +70,8 @@ fn every_request_asks_for_this_under_these_conditions() {
         let mut expected = Update::new(b"\x01z\0");
         required.into_iter().for_each(|prerequisite| expected.requires(owner, prerequisite));
         changed.into_iter().for_each(|change| expected.changes(owner, change));
-        let subject = Subject { records, address, client, displaced: &[], has_twin: false };
+        let subject =
+            Subject { records, address, client, displaced: &[], companion: None, has_twin: false };
         assert_eq!(request.update(&zone, subject), expected, "{request:?}");
     };
     check(
@@ -110,4 +111,17 @@ fn every_request_asks_for_this_under_these_conditions() {
         vec![Prerequisite::Has(pointer())],
         vec![ZoneChange::RemoveAll(RecordType::Any)],
     );
+}
+
+#[test]
+fn a_renewal_keeps_the_other_address_of_the_ia() {
+    let ClientDnsNames { client, records, .. } = &names();
+    let [address, other] = [0x20u8, 0xfd].map(|octet| IpAddr::from([octet; 16]));
+    let zone = DnsZone::new(VpnNumber::GLOBAL, b"\x01z\0".as_slice().into());
+    let alone =
+        Subject { records, address, client, displaced: &[], companion: None, has_twin: false };
+    let mut expected = UpdateRequest::Renew.update(&zone, alone);
+    expected.changes(&records.name, ZoneChange::Add(600, address_record(other)));
+    let paired = Subject { companion: Some(other), ..alone };
+    assert_eq!(UpdateRequest::Renew.update(&zone, paired), expected);
 }

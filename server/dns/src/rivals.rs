@@ -17,6 +17,8 @@ use std::sync::Arc;
 pub(crate) struct Rivals {
     /// The client has the name at another address, which it has used since.
     pub(crate) has_roamed: bool,
+    /// The other address of an IA_NA that has a global and a unique local one.
+    pub(crate) companion: Option<IpAddr>,
     /// The members reach one of them by this name, and the operator has not given it to the client.
     pub(crate) is_of_member: bool,
     /// Other clients that may have the name, and must give it up.
@@ -36,10 +38,15 @@ impl Rivals {
             return Rivals::default();
         };
         let own_rank = rank(entry, view);
-        let has_roamed = of_same_client(entry, own, view)
+        let (companions, others): (Vec<_>, Vec<_>) =
+            of_same_client(entry, own, view).partition(|other| is_pair(entry, other, view));
+        let companion = companions.into_iter().max_by_key(|other| last_transaction(other, view));
+        let companion = companion.and_then(|it| Some(it.requested.as_ref()?.ip(it.address)));
+        let has_roamed = others
+            .into_iter()
             .any(|other| last_transaction(other, view) > last_transaction(entry, view));
         let is_of_member = !own_rank.0 && peers.iter().any(|it| has_host(it, &own.records.name));
-        let mut rivals = Rivals { has_roamed, is_of_member, ..Rivals::default() };
+        let mut rivals = Rivals { has_roamed, companion, is_of_member, ..Rivals::default() };
         for other in requesting(entry, own, false, view) {
             let Some(names) = other.requested.as_ref().filter(|_| other.address != entry.address)
             else {
@@ -130,6 +137,18 @@ fn of_same_client<'v>(
     })
 }
 
+/// True if the entries are for the global and the unique local address of one IA_NA on one link.
+fn is_pair(one: &NameEntry, other: &NameEntry, view: &impl LedgerView) -> bool {
+    let [one, other] = [one.address, other.address].map(|key| {
+        let binding = view.binding(key)?;
+        let lease = binding.ipv6()?;
+        Some(((&binding.client, lease.link()), lease.prefix.address.is_unique_local()))
+    });
+    one.zip(other).is_some_and(|((ia, is_local), (other_ia, other_is_local))| {
+        ia == other_ia && is_local != other_is_local
+    })
+}
+
 fn last_transaction(entry: &NameEntry, view: &impl LedgerView) -> Option<(Timestamp, u64)> {
     view.binding(entry.address).map(|binding| (binding.cltt, binding.changed_index))
 }
@@ -157,4 +176,69 @@ fn is_given(names: &ClientDnsNames, binding: &Binding, view: &impl LedgerView) -
             .with_label(hash)
             .take(RIVALS_LEN_MAX)
             .any(|host| host.vpn == binding.vpn() && Reserved::Host(host).fits_holder(binding))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use replication_ledger::view::contract::sample;
+    use replication_ledger::{
+        Bind, BindingState, Details6, DnsNames, IaType, Identity6, LedgerTable, NamedAddress6,
+        Prefix6, ReferenceTable, VpnNumber,
+    };
+
+    /// Stores a named address of one IA. A higher number is a later transaction.
+    fn put(table: &mut ReferenceTable, number: u8, address: &str, link: &str) -> NameEntry {
+        let (vpn, duid, address) = (VpnNumber::GLOBAL, &b"duid"[..], address.parse().unwrap());
+        let key = LeaseKey::new(VpnNumber(9), number.into());
+        let client = ClientKey::ipv6(IaType::Address, Identity6::Duid(duid, 1));
+        let mut lease = Details6::new(vpn, Prefix6::single(address), duid, 1);
+        lease.device_mut().link = link.parse().unwrap();
+        let Bind { client, details, .. } = Bind::ipv6(key, client, Default::default(), lease);
+        let (state, cltt) = (BindingState::Active, Timestamp(number.into()));
+        table.put(Binding {
+            address: key,
+            client: client.clone(),
+            state,
+            cltt,
+            details,
+            ..sample()
+        });
+        let records = DnsNames {
+            name: b"\x01h\0"[..].into(),
+            ttl_seconds: 600,
+            forward: true,
+            reverse: false,
+        };
+        let ipv6 = NamedAddress6 { vpn, address, duid: duid.into(), ipv4_clients: Vec::new() };
+        let names = ClientDnsNames { client, records, ipv6: Some(ipv6.into()) };
+        let (requested, maybe_in_dns, due) = (Some(names.clone()), vec![names], Some(cltt));
+        let entry = NameEntry {
+            address: key,
+            requested,
+            maybe_in_dns,
+            serial: 1,
+            due,
+            tries: 0,
+            result: None,
+        };
+        table.set_names(key, Some(entry.clone()));
+        entry
+    }
+
+    #[test]
+    fn only_a_global_and_a_local_address_of_one_link_share_a_name() {
+        for (second, link, is_shared) in [
+            ("fd00::7", "2001:db8::", true),
+            ("fd00::7", "fd00::", false),
+            ("2001:db8::8", "2001:db8::", false),
+        ] {
+            let mut table = ReferenceTable::default();
+            let first = put(&mut table, 1, "2001:db8::7", "2001:db8::");
+            put(&mut table, 2, second, link);
+            let rivals = Rivals::of(&first, &[], &table);
+            assert_eq!(rivals.companion, is_shared.then(|| second.parse::<IpAddr>().unwrap()));
+            assert_eq!(rivals.has_roamed, !is_shared);
+        }
+    }
 }

@@ -131,6 +131,7 @@ impl<F: Fence> Doing<'_, F> {
             address: names.ip(self.key),
             client,
             displaced: &[],
+            companion: None,
             has_twin: false,
         }
     }
@@ -140,6 +141,7 @@ impl<F: Fence> Doing<'_, F> {
         let (mut complete, owners) = (true, owners(requested));
         let names = Subject {
             displaced: &rivals.displaced,
+            companion: rivals.companion,
             has_twin: rivals.has_twin,
             ..self.subject(requested, &owners[0])
         };
