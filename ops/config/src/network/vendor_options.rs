@@ -92,7 +92,7 @@ fn all_options(settings: &Settings) -> impl Iterator<Item = &OptionValue> {
 }
 
 fn all_options6(settings: &Settings) -> impl Iterator<Item = &OptionValue6> {
-    let subnets = settings.ipv6.subnets.iter();
+    let subnets = settings.ipv6.subnets.iter().chain(settings.ipv6.unknown_link.as_deref());
     let pools = (subnets.clone().flat_map(|it| &it.pools).map(|it| &it.rules))
         .chain(settings.ipv6.prefix_pools.iter().map(|it| &it.rules));
     let conditionals = (subnets.clone().flat_map(|it| &it.conditionals))
