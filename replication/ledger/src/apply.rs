@@ -44,11 +44,13 @@ mod moves;
 mod record;
 mod resume;
 mod second_answer;
+mod transfer;
 mod vacate;
 
 pub use config_preview::ConfigPreview;
 pub use import::{may_announce_import, may_import};
 pub use resume::{is_new_conflict, may_adopt};
+pub use transfer::may_transfer;
 
 /// Applies the log entry at `index`. Returns one list of outcomes for each proposal, with one
 /// outcome for each command.
@@ -182,6 +184,10 @@ impl<T: LedgerTable> Applying<'_, T> {
             Command::Adopt(bind) => {
                 self.check_session(sender, session)?;
                 self.adopt(sender, *bind)
+            }
+            Command::Transfer { bind, base_index } => {
+                self.check_session(sender, session)?;
+                self.transfer(sender, *bind, base_index)
             }
             Command::ReportConflict(bind) => {
                 self.check_session(sender, session)?;

@@ -35,7 +35,7 @@ pub mod view;
 
 pub use apply::{
     ConfigPreview, apply, is_new_conflict, may_adopt, may_announce_import, may_bind, may_import,
-    may_promise,
+    may_promise, may_transfer,
 };
 pub use cluster::buckets::{BUCKETS_LEN, BucketMap, bucket_of};
 pub use cluster::console_sessions::{ConsoleSession, ConsoleSessions};
@@ -59,6 +59,7 @@ pub use leases::binding::{
 pub use leases::claim::{Claim, Claim6};
 pub use leases::details::{Details, REPLY_SECONDS, VALID_SECONDS_MIN};
 pub use leases::details6::{Details6, Device6};
+pub use leases::device::Device;
 pub use leases::dns_names::{
     ClientDnsNames, DnsNames, DnsResult, MAYBE_IN_DNS_LEN_MAX, NameCounts, NameEntry, NameTable,
     NamedAddress6, RequestedNames,

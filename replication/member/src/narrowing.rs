@@ -48,7 +48,9 @@ impl Narrowing {
 
     fn note(&mut self, command: &Command) {
         match command {
-            Command::Bind(bind) | Command::Adopt(bind) => self.name(bind.claim()),
+            Command::Bind(bind) | Command::Adopt(bind) | Command::Transfer { bind, .. } => {
+                self.name(bind.claim())
+            }
             Command::AnnounceImport(ranges) => self.let_go.extend(ranges),
             Command::ImportLeases(leases) => {
                 leases.iter().for_each(|lease| self.name(lease.bind.claim()));

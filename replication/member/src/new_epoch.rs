@@ -212,7 +212,9 @@ fn set_aside_unknown(
     ended: &mut Vec<LeaseKey>,
 ) {
     match command {
-        Command::Bind(bind) | Command::Adopt(bind) if all.is_free(bind.address) => {
+        Command::Bind(bind) | Command::Adopt(bind) | Command::Transfer { bind, .. }
+            if all.is_free(bind.address) =>
+        {
             set_aside.push(KeyRange::one(bind.address))
         }
         Command::Release { address, .. }

@@ -5,6 +5,7 @@ use crate::network_index::NetworkIndex;
 use crate::policy::classes::ClassSet;
 use crate::revocation::Revocation;
 use crate::v4::allocation::left_address::LeftAddress;
+use crate::why::unused_reservation::UnusedReservation;
 use replication_ledger::{
     Globals, LedgerView, MemberId, Ownership, Prefix, Prefix6, Settings, Subnet, Subnet6,
     Timestamp, VpnAddress, VpnNumber,
@@ -68,6 +69,7 @@ pub struct Findings {
     pub(crate) subnet: Option<(VpnNumber, Prefix)>,
     pub(crate) subnet6: Option<(VpnNumber, Prefix6)>,
     pub(crate) classes: ClassSet,
+    pub(crate) unused_reservation: Option<UnusedReservation>,
     /// The limit that has refused the client, if the operator has not set it.
     pub default_limit: Option<DefaultLimit>,
     /// The address that the client has left.
@@ -136,6 +138,11 @@ impl<'a, V: LedgerView> DecisionContext<'a, V> {
     /// Stores the pool in which only other servers have an address for the client.
     pub(crate) fn starves_in(&self, starved: Option<VpnAddress>) {
         self.findings.set(Findings { starved, ..self.findings.get() });
+    }
+
+    /// Stores the reason why the client does not get its reserved lease.
+    pub(crate) fn skips_reservation(&self, reason: UnusedReservation) {
+        self.findings.set(Findings { unused_reservation: Some(reason), ..self.findings.get() });
     }
 
     /// Stores the default limit that has refused the client.

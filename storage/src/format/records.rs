@@ -227,7 +227,8 @@ variants! {
             42 BeginConsoleSession { hash, session, now_seconds },
             43 EndConsoleSessions(hashes),
             44 AddAuthorityNames(names),
-            45 SetInitialDuid(duid);
+            45 SetInitialDuid(duid),
+            46 Transfer { bind, base_index };
     }
     TakeOver { since 7: 0 Nothing, 1 Dhcpd, 2 Unowned, 3 All; }
     ClassFamily { since 7: 0 Ipv4, 1 Ipv6, 2 All; }

@@ -6,7 +6,7 @@ mod prefixes;
 use self::holdings::Span;
 use super::dual_stack::Machine;
 use super::record::after_former;
-use super::{Applied, Applying, hold};
+use super::{Applied, Applying, hold, transfer};
 use crate::cluster::partner_down::promised_in_this_epoch;
 use crate::leases::binding::BindingEvent;
 use crate::view::{LedgerTable, LedgerView};
@@ -132,7 +132,8 @@ impl<T: LedgerTable> Applying<'_, T> {
         if let Some(binding) = binding {
             let reservation = Reserved::of(&*self.table, record.address);
             let theirs = record.claim().continues(binding)
-                || reservation.is_some_and(|r| r.passes(binding, record.claim()));
+                || reservation.is_some_and(|r| r.passes(binding, record.claim()))
+                || transfer::joins(globals, record, binding);
             return match (theirs, over) {
                 (true, _) => Meeting::Own,
                 (false, true) => Meeting::Over,
@@ -192,7 +193,10 @@ impl<T: LedgerTable> Applying<'_, T> {
         // The promise began when the isolated member made it, not with the merge.
         let running = before.as_ref().filter(|before| before.state == BindingState::Active);
         let since = running.map_or(arrived.since, |before| before.state_since);
-        let newer = before.as_ref().is_none_or(|before| arrived.is_newer(before));
+        let newer = before.as_ref().is_none_or(|before| {
+            arrived.is_newer(before)
+                && !transfer::is_superseded(self.table.globals(), &arrived.record, before)
+        });
         let continued = self.join_holding(&arrived, before.as_ref(), newer);
         let held_since = continued.unwrap_or(arrived.held_since());
         let (span, kept_of_holding) = (arrived.span, continued.map(|_| kept));

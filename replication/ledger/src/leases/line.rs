@@ -3,7 +3,7 @@
 //! The limits for one line count its addresses. These counts are kept, so that they cost the same
 //! however many old records the line has.
 
-use crate::{Binding, BindingState};
+use crate::{Binding, BindingState, Details};
 use std::net::{Ipv4Addr, Ipv6Addr};
 
 /// Sub-option Agent Circuit ID (RFC 3046 §3.1).
@@ -61,15 +61,18 @@ pub struct LineCounts {
     pub declined: u32,
 }
 
+/// The smallest line of a client with these stored details.
+pub(super) fn line_of(giaddr: Ipv4Addr, details: &Details) -> Line<'_> {
+    if let Some(lease) = details.v6() {
+        return lease.path().line(lease.link());
+    }
+    Line::new(giaddr, details.relay_sub_option(REMOTE_ID), details.relay_sub_option(CIRCUIT_ID))
+}
+
 impl Binding {
     /// The smallest line of the client, by its stored option 82.
     pub fn line(&self) -> Line<'_> {
-        if let Some(lease) = self.ipv6() {
-            return lease.path().line(lease.link());
-        }
-        let (remote, circuit) =
-            (self.relay_sub_option(REMOTE_ID), self.relay_sub_option(CIRCUIT_ID));
-        Line::new(self.giaddr, remote, circuit)
+        line_of(self.giaddr, &self.details)
     }
 
     /// The lines that the binding counts for: its smallest one, and all clients with its Agent
@@ -99,7 +102,7 @@ mod tests {
         let mut binding = crate::view::contract::sample();
         binding.giaddr = Ipv4Addr::new(10, 0, 0, 1);
         let mut check = |information: &[u8], expected: &[Line<'_>]| {
-            binding.details = crate::Details::relayed(information.into());
+            binding.details = Details::relayed(information.into());
             binding.state = BindingState::Active;
             assert!(binding.counted_lines().eq(expected.iter().copied()), "{information:?}");
             binding.state = BindingState::Free;

@@ -311,9 +311,18 @@ pub enum Command {
     AddAuthorityNames(Vec<String>),
     /// Sets the server DUID of a new cluster. The count is 0 if it already has one.
     SetInitialDuid(Octets),
+    /// Like `Bind`, for a lease that the same device has under another identity [AV-Q13].
+    Transfer {
+        /// The promise to the new identity.
+        bind: Box<Bind>,
+        /// The log index at which the sender saw the binding changed last.
+        base_index: u64,
+    },
 }
 
 impl Command {
+    /// The version from which [`Command::Transfer`] exists.
+    pub const TRANSFER_SINCE: Version = Version(8);
     /// The version from which a configuration revokes no lease, and [`Command::Revoke`] exists.
     pub const REVOKE_SINCE: Version = Version(8);
     /// The version from which [`Command::AssertLostEntries`] exists.
@@ -342,7 +351,9 @@ impl Command {
     /// The promise that this command asks for.
     pub fn bind(&self) -> Option<&Bind> {
         match self {
-            Command::Bind(bind) | Command::Adopt(bind) => Some(bind),
+            Command::Bind(bind) | Command::Adopt(bind) | Command::Transfer { bind, .. } => {
+                Some(bind)
+            }
             _ => None,
         }
     }
@@ -350,7 +361,9 @@ impl Command {
     /// The address that the command is about, if it is a single one.
     pub fn address(&self) -> Option<LeaseKey> {
         match self {
-            Command::Bind(bind) | Command::Adopt(bind) => Some(bind.address),
+            Command::Bind(bind) | Command::Adopt(bind) | Command::Transfer { bind, .. } => {
+                Some(bind.address)
+            }
             Command::Merge(merge) => Some(merge.record.address),
             Command::Release { address, .. }
             | Command::Decline { address, .. }
@@ -371,7 +384,7 @@ impl Command {
             | Command::Revoke { address, .. }
             | Command::Vacate { address, .. } => Some(*address),
             // It may displace the lease of another client.
-            Command::Adopt(bind) => Some(bind.address),
+            Command::Adopt(bind) | Command::Transfer { bind, .. } => Some(bind.address),
             Command::Merge(merge) if merge.record.kind != JournalKind::Promise => {
                 Some(merge.record.address)
             }

@@ -101,6 +101,7 @@ pub(crate) fn who_proposes(command: &Command) -> Proposes {
         | Command::Vacate { .. }
         | Command::Resume { .. }
         | Command::Adopt(_)
+        | Command::Transfer { .. }
         | Command::Disown { .. }
         | Command::Configure { .. }
         | Command::Merge(_)

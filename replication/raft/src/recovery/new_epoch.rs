@@ -383,7 +383,9 @@ fn named_after(log: &dyn LogStore, index: u64) -> Result<BTreeSet<LeaseKey>, Rep
         let proposals = batch.map(|batch| batch.proposals).unwrap_or_default();
         for command in proposals.iter().flat_map(|proposal| &proposal.commands) {
             match command {
-                Command::Bind(bind) | Command::Adopt(bind) => named.extend([bind.address]),
+                Command::Bind(bind) | Command::Adopt(bind) | Command::Transfer { bind, .. } => {
+                    named.extend([bind.address])
+                }
                 Command::Merge(merge) => named.extend([merge.record.address]),
                 Command::Release { address, .. }
                 | Command::Decline { address, .. }

@@ -315,6 +315,18 @@ impl Fixture6 {
         })
     }
 
+    /// Returns what the decision about a message finds.
+    #[cfg(test)]
+    pub(crate) fn findings(&mut self, ask: &Ask) -> crate::Findings {
+        let octets = ask.encode();
+        let packet = Packet::decode(&octets).expect("tests write messages correctly");
+        let parsed = ParsedMessage::new(&packet, self.arrival);
+        self.with_context(|context, offers| {
+            drop(decide(&parsed, context, offers));
+            context.findings.take()
+        })
+    }
+
     /// Commits the commands of a decision, and returns its reply.
     pub(crate) fn finish(&mut self, seen: Seen) -> Result<Reply, Answer> {
         let (commands, pending, held) = match seen {

@@ -2,6 +2,7 @@
 //! `leasehold why` prints the advice, and `docs/reference/reasons.md` is generated from the table.
 
 use crate::leasequery::AuthenticationFault;
+use crate::why::unused_reservation::UnusedReservation;
 use replication_ledger::Refusal;
 use replication_member::SilentReason;
 use server_wire::{DecodeError, DecodeReason, v6};
@@ -20,8 +21,12 @@ pub fn drop_labels() -> impl Iterator<Item = &'static str> {
 
 /// Returns the same labels, and those that only DHCPv6 has.
 pub fn drop_labels6() -> impl Iterator<Item = &'static str> {
-    // The texts of DHCPNAKs have spaces. These two labels are for messages that are not dropped.
-    let is_drop = |label: &&str| !label.contains(' ') && !["ipv6_only", "recorded"].contains(label);
+    // The texts of DHCPNAKs have spaces. The other labels are for messages that are not dropped.
+    let is_drop = |label: &&str| {
+        !label.contains(' ')
+            && !["ipv6_only", "recorded"].contains(label)
+            && UnusedReservation::ALL.iter().all(|it| it.as_str() != *label)
+    };
     REASONS.iter().map(|(label, _)| *label).filter(is_drop)
 }
 
@@ -113,6 +118,21 @@ table! {
          (`clients.ping_check`). The offer will be sent if no host responds. No action is needed.";
 
     // No address for this client.
+    "reservation_in_use",
+        "The client did not get its reserved address or prefix, because it is leased to another \
+         client or was declined. A new client identifier, DUID or IAID takes over the lease only \
+         from the same MAC address on the same subscriber line, and only with a quorum. Wait for \
+         the lease to expire. If the old device is gone, run `leasehold lease release ADDRESS \
+         --now`.";
+    "reservation_on_other_link",
+        "The client did not get its reserved prefix, because it is still leased on another link. \
+         The prefix moves immediately only if the subscriber ID or remote ID is unchanged, and \
+         only with a quorum. Wait for the lease to expire. If the router has moved, run `leasehold \
+         lease release PREFIX --now`.";
+    "reservation_pending",
+        "The client did not get its reserved address or prefix, because another server may have \
+         assigned it, or it was just offered to another client. The client will get it at a later \
+         renewal. Run `leasehold status`, and bring any unreachable server back online.";
     "ipv6_only",
         "The client supports IPv6-only operation, and the `ipv6-only-preferred` option is \
          configured for it, so no IPv4 address was assigned. If the client needs an IPv4 address, \

@@ -2,3 +2,4 @@
 
 pub(crate) mod drop_reason;
 pub(crate) mod recent;
+pub(crate) mod unused_reservation;

@@ -46,7 +46,7 @@ pub(crate) fn within_limit<V: LedgerView>(
     if has(&request.client, choice.address, context) {
         return Ok(());
     }
-    if is_class_full(request, context) {
+    if is_class_full(request, None, context) {
         return Err(DropReason::ClassLimit);
     }
     match choice.reservation {
@@ -67,22 +67,27 @@ pub(crate) fn circuit<V: LedgerView>(
     CircuitKey::new(&place, relay.circuit_id, relay.remote_id, pool_len)
 }
 
-fn quota<'q, 'a, V>(
+pub(super) fn quota<'q, 'a, V>(
     request: &'q Request<'_>,
     context: &'q DecisionContext<'a, V>,
 ) -> Quota<'q, 'a, V> {
     Quota { context, client: &request.client, hardware: &request.hardware, uncommitted: 0 }
 }
 
-fn is_class_full<V: LedgerView>(request: &Request<'_>, context: &DecisionContext<'_, V>) -> bool {
+/// A lease that is `transferred` to the client does not count.
+pub(super) fn is_class_full<V: LedgerView>(
+    request: &Request<'_>,
+    transferred: Option<&Binding>,
+    context: &DecisionContext<'_, V>,
+) -> bool {
     let classes = request.inputs.classes.of(context.settings());
     classes.filter_map(|class| class.limited().zip(class.addresses_max)).any(|(class, max)| {
         let own = recent(context.view.bindings_of_client(&request.client));
-        quota(request, context).is_class_full(class, max, own)
+        quota(request, context).is_class_full(class, max, own.chain(transferred))
     })
 }
 
-fn check_mac_and_line<V: LedgerView>(
+pub(super) fn check_mac_and_line<V: LedgerView>(
     subnet: &Subnet,
     request: &Request<'_>,
     relay: &RelayOptions<'_>,

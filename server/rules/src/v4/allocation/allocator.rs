@@ -9,6 +9,7 @@ use crate::v4::identity;
 use crate::v4::parsed_message::RelayOptions;
 use crate::v4::request::Request;
 use crate::v4::subnet_selection::Link;
+use crate::why::unused_reservation::UnusedReservation;
 use replication_ledger::may_bind;
 use replication_ledger::{
     Allocation, Binding, BindingState, Claim, LedgerView, Reserved, Subnet, VpnAddress, VpnRange,
@@ -90,6 +91,38 @@ pub(crate) fn reservation_at<'a>(
     (host.counts_in(subnet) && is_assignable()).then_some(Reserved::Host(host))
 }
 
+/// Returns the addresses of the client's reservations on this link, and all those of its host.
+pub(super) fn reserved_addresses<'a, V: LedgerView>(
+    request: &Request<'a>,
+    link: Link<'a>,
+    relay: &RelayOptions<'a>,
+    context: &DecisionContext<'a, V>,
+) -> impl Iterator<Item = Ipv4Addr> {
+    let reservations =
+        context.index.reservations(context.settings(), link.positions, request, relay);
+    let of_host = request.host.map_or(&[][..], |host| &host.addresses);
+    reservations.map(|reservation| reservation.address).chain(of_host.iter().copied())
+}
+
+/// Returns the address if the configuration permits it for this client on this link.
+pub(super) fn configured<'a>(
+    ip: Ipv4Addr,
+    request: &Request<'a>,
+    link: Link<'a>,
+    relay: &RelayOptions<'_>,
+) -> Option<Choice<'a>> {
+    let subnet = link.subnet_of(ip)?;
+    let reservation = reservation_at(request, subnet, ip, relay);
+    let rules = subnet.pool_rules_of(ip);
+    let address = subnet.at(ip);
+    if reservation.is_none()
+        && !(admission::serves(subnet, request) && request.inputs.classes.may_use(rules))
+    {
+        return None;
+    }
+    Some(Choice { address, subnet, reservation })
+}
+
 struct Search<'s, 'a, V> {
     request: &'s Request<'a>,
     link: Link<'a>,
@@ -101,15 +134,16 @@ struct Search<'s, 'a, V> {
 impl<'a, V: LedgerView> Search<'_, 'a, V> {
     fn reserved(&self, offers: &Offers) -> Option<Choice<'a>> {
         let (request, context) = (self.request, self.context);
-        let reservations = context.index.reservations(
-            context.settings(),
-            self.link.positions,
-            request,
-            self.relay,
-        );
-        let of_host = request.host.map_or(&[][..], |host| &host.addresses);
-        let addresses = reservations.map(|reservation| reservation.address);
-        addresses.chain(of_host.iter().copied()).find_map(|address| self.usable(address, offers))
+        let mut unusable = None;
+        for ip in reserved_addresses(request, self.link, self.relay, context) {
+            if let Some(choice) = self.usable(ip, offers) {
+                return Some(choice);
+            }
+            let choice = configured(ip, request, self.link, self.relay);
+            unusable = unusable.or(choice.filter(|it| it.reservation.is_some()));
+        }
+        context.skips_reservation(UnusedReservation::at(unusable?.address, context));
+        None
     }
 
     /// Returns the address of the client's newest record in one of these states, if the client may
@@ -135,14 +169,8 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
     fn usable(&self, ip: Ipv4Addr, offers: &Offers) -> Option<Choice<'a>> {
         let DecisionContext { view, me, now, .. } = *self.context;
         let request = self.request;
-        let subnet = self.link.subnet_of(ip)?;
-        let reservation = reservation_at(request, subnet, ip, self.relay);
-        let rules = subnet.pool_rules_of(ip);
-        let address = subnet.at(ip);
-        if reservation.is_none() && !(self.serves(subnet) && request.inputs.classes.may_use(rules))
-        {
-            return None;
-        }
+        let Choice { address, subnet, reservation } =
+            configured(ip, request, self.link, self.relay)?;
         let key = reservation.and_then(|r| r.key_of(&request.client, &request.hardware));
         may_bind(view, me.id, address, &request.client, key).ok()?;
         if !view.may_offer(Claim::ipv4(address, &request.client, None), now) {

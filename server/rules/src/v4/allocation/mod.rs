@@ -7,3 +7,4 @@ pub(crate) mod infrastructure;
 pub(crate) mod left_address;
 pub(crate) mod no_address;
 pub(crate) mod probe;
+pub(crate) mod transfer;

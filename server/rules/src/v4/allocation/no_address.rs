@@ -20,12 +20,10 @@ pub(crate) fn reason<'m, V: LedgerView>(
     context: &DecisionContext<'m, V>,
     offers: &Offers,
 ) -> DropReason {
-    let (settings, me, relay) = (context.settings(), context.me.id, &request.relay);
+    let (me, relay) = (context.me.id, &request.relay);
     // This comes first, because a client whose reserved address waits needs one from a pool.
     let of_pools = reason_of_pools(request, link, context, offers);
-    let reservations = context.index.reservations(settings, link.positions, request, relay);
-    let of_host = request.host.map_or(&[][..], |host| &host.addresses);
-    let reserved = reservations.map(|r| r.address).chain(of_host.iter().copied());
+    let reserved = allocator::reserved_addresses(request, link, relay, context);
     let mut reserved = reserved.filter_map(|ip| Some((ip, link.subnet_of(ip)?)));
     if let Some((ip, subnet)) = reserved.next()
         && let Some(reserved) = allocator::reservation_at(request, subnet, ip, relay)

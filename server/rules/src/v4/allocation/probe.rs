@@ -56,6 +56,7 @@ pub struct Probe {
 // or there is a doubt.
 pub(crate) fn needed<V: LedgerView>(
     choice: &Choice<'_>,
+    is_transfer: bool,
     request: &Request<'_>,
     context: &DecisionContext<'_, V>,
     offers: &mut Offers,
@@ -63,6 +64,8 @@ pub(crate) fn needed<V: LedgerView>(
     let address = choice.address;
     let wait_millis = match choice.subnet.clients.ping_check_millis {
         0 if is_in_doubt(address, context) => DEMANDED_PROBE_MILLIS,
+        // [AV-Q13] Containers and clients behind a wireless repeater share one MAC address.
+        0 if is_transfer => DEMANDED_PROBE_MILLIS,
         // [AV-I7]
         0 if context.is_unconfirmed => UNCONFIRMED_PROBE_MILLIS,
         configured => configured,

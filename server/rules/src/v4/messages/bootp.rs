@@ -58,7 +58,7 @@ pub(super) fn bootp<'m, V: LedgerView>(
     }
     let circuit = admission::circuit(subnet, request, &relay, context);
     offers.insert(address, &request.client, circuit, context.now);
-    if let Some(probe) = probe::needed(&choice, request, context, offers)? {
+    if let Some(probe) = probe::needed(&choice, false, request, context, offers)? {
         return Ok(Intent::Probe(probe));
     }
     let relay = request.relay;

@@ -7,6 +7,7 @@ use crate::intent::Intent;
 use crate::policy::granted_times::{GrantedTimes, granted, granted_again};
 use crate::policy::parameters::Parameters;
 use crate::v4::allocation::allocator::{self, Choice};
+use crate::v4::allocation::transfer::{Transfer, with_transfer};
 use crate::v4::allocation::{admission, no_address, probe};
 use crate::v4::answer::RequestState;
 use crate::v4::reply::ReplyPlan;
@@ -43,16 +44,15 @@ pub(super) fn discover<'m, V: LedgerView>(
     if let Some(parameters) = ipv6_mostly(request, link, context) {
         return Ok(offer_nothing(request, parameters, IPV6_ONLY, context));
     }
-    let Some(choice) = allocator::choose(request, link, context, offers) else {
+    let Some((choice, transfer)) = admitted_address(request, link, context, offers)? else {
         return without_address(request, link, context, offers);
     };
     let Choice { address, subnet, reservation } = choice;
-    admission::within_limit(&choice, request, &request.relay, context, offers)?;
     let settings = context.settings();
     let parameters = Parameters::for_request(request, settings, subnet, reservation, address.ip);
     let circuit = admission::circuit(subnet, request, &relay, context);
     offers.insert(address, &request.client, circuit, context.now);
-    if let Some(probe) = probe::needed(&choice, request, context, offers)? {
+    if let Some(probe) = probe::needed(&choice, transfer.is_some(), request, context, offers)? {
         return Ok(Intent::Probe(probe));
     }
     let lease_seconds = offered_seconds(request, &parameters, address, context);
@@ -67,13 +67,42 @@ pub(super) fn discover<'m, V: LedgerView>(
             relay,
             shared_identifier: false,
         };
-        return Ok(promise(request, grant, context));
+        return Ok(with_transfer(promise(request, grant, context), transfer));
     }
     let lease_seconds = limited(lease_seconds, context);
     let times = GrantedTimes::new(&subnet.lease, lease_seconds, &request.client);
     let identifier = server_identifier(request, &request.relay, context);
     let plan = ReplyPlan::offer(message, settings, identifier, parameters, address.ip, times);
     Ok(Intent::Reply(plan))
+}
+
+/// Returns the client's address, with its transfer if it needs one. `None` if there is no address.
+///
+/// # Errors
+/// The limit that forbids another address.
+fn admitted_address<'m, V: LedgerView>(
+    request: &Request<'m>,
+    link: Link<'m>,
+    context: &DecisionContext<'m, V>,
+    offers: &mut Offers,
+) -> Result<Option<(Choice<'m>, Option<Transfer<'m>>)>, DropReason> {
+    let findings = context.findings.get();
+    let transferred = |transfer: Transfer<'m>| {
+        // The client is served, so the obstacles on the way are not reported.
+        context.findings.set(findings);
+        Ok(Some((transfer.choice, Some(transfer))))
+    };
+    if let Some(transfer) = Transfer::of_reservation(request, link, context, offers) {
+        return transferred(transfer);
+    }
+    let admitted = allocator::choose(request, link, context, offers).map(|choice| {
+        admission::within_limit(&choice, request, &request.relay, context, offers)?;
+        Ok((choice, None))
+    });
+    match admitted.transpose() {
+        served @ Ok(Some(_)) => served,
+        refused => Transfer::at_limit(request, link, context, offers).map_or(refused, transferred),
+    }
 }
 
 /// Returns the configuration of a client that requests option 108, on a link where it gets that

@@ -24,6 +24,7 @@ use crate::revocation::Revocation;
 use crate::v4::allocation::adoption::{self, Adoption};
 use crate::v4::allocation::allocator::{self, Choice};
 use crate::v4::allocation::left_address::LeftAddress;
+use crate::v4::allocation::transfer::{Transfer, is_superseded, with_transfer};
 use crate::v4::allocation::{admission, infrastructure};
 use crate::v4::answer::RequestState;
 use crate::v4::parsed_message::RelayOptions;
@@ -183,7 +184,10 @@ fn select<'m, V: LedgerView>(
         };
     }
     let choice = Choice { address, subnet, reservation };
-    admission::within_limit(&choice, request, &relay, context, offers)?;
+    let transfer = Transfer::offered(address, request, link, context, offers);
+    if transfer.is_none() {
+        admission::within_limit(&choice, request, &relay, context, offers)?;
+    }
     if !ours && offers.offered_to(vpn, &request.client, context.now).is_none() {
         // The address counts for its circuit until the promise is committed.
         let circuit = admission::circuit(subnet, request, &relay, context);
@@ -198,7 +202,7 @@ fn select<'m, V: LedgerView>(
         relay,
         shared_identifier: addressee == Addressee::Several,
     };
-    Ok(promise(request, grant, context))
+    Ok(with_transfer(promise(request, grant, context), transfer))
 }
 
 /// INIT-REBOOT, RENEWING, REBINDING: the client requests the address that it already has.
@@ -256,6 +260,10 @@ fn verify<'m, V: LedgerView>(
         if knows && has_other_address(request, address, context) {
             // [H-46] The client is known, and has another address.
             return nak(WRONG_ADDRESS);
+        }
+        if knows && is_superseded(address, request, context) {
+            // [AV-Q13] Without a reply, it would use the address until its lease expires.
+            return nak(HELD_BY_ANOTHER);
         }
         if knows && subnet.clients.authoritative == Authoritative::Clients {
             // The operator has configured that there is no other server.

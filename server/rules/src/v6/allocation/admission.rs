@@ -26,7 +26,7 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
             if self.is_class_full(choice) {
                 return Err(DropReason::ClassLimit);
             }
-            if choice.reservation.is_none() {
+            if choice.reservation.is_none() && choice.transferred.is_none() {
                 self.check_mac_and_line(choice, circuit, offers)?;
             }
         }
@@ -34,10 +34,12 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         Ok(())
     }
 
-    fn quota(&self) -> Quota<'_, 'a, V> {
+    pub(super) fn quota(&self) -> Quota<'_, 'a, V> {
         let (context, client) = (self.context, &self.ia.client);
         let earlier = self.earlier.iter().filter_map(|ia| ia.lease.as_ref()).filter(|it| {
-            it.client.ia_type() == client.ia_type() && !has(&it.client, it.choice.key, context)
+            it.client.ia_type() == client.ia_type()
+                && it.choice.transferred.is_none_or(|earlier| earlier.state != BindingState::Active)
+                && !has(&it.client, it.choice.key, context)
         });
         Quota { context, client, hardware: &self.request.hardware, uncommitted: earlier.count() }
     }
@@ -49,11 +51,11 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
             classes.filter_map(|it| it.limited6(ia_type).zip(it.ipv6.limits(ia_type).total));
         limits.any(|(class, max)| {
             let own = self.own_records().map(|(binding, _)| binding);
-            self.quota().is_class_full(class, max, own)
+            self.quota().is_class_full(class, max, own.chain(choice.transferred))
         })
     }
 
-    fn check_mac_and_line(
+    pub(super) fn check_mac_and_line(
         &self,
         choice: &Choice<'_>,
         circuit: CircuitKey,
@@ -106,7 +108,7 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
     }
 
     /// Returns the line as the table of offers knows it. Addresses and prefixes count separately.
-    fn circuit(&self) -> CircuitKey {
+    pub(super) fn circuit(&self) -> CircuitKey {
         let (request, ia_type) = (self.request, self.ia.sent.ia_type);
         let mut place = [u8::from(self.ia.is_for_addresses()); 21];
         place[..4].copy_from_slice(&request.link.vpn.0.to_be_bytes());

@@ -8,6 +8,7 @@ use crate::allocation::no_address;
 use crate::allocation::offers::Offers;
 use crate::limits::{PARTIAL_AFTER_SECONDS, POOLS_EXPLAINED_MAX, RANGES_EXPLAINED_MAX};
 use crate::why::drop_reason::DropReason;
+use crate::why::unused_reservation::UnusedReservation;
 use replication_ledger::{BindingState, KeyRange, LedgerView, Prefix6, Refusal, waiting_keys};
 use server_wire::v6::MessageType;
 
@@ -32,7 +33,31 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         };
         // Only the first IA takes a lease from another IA or DUID of the same machine.
         let permitted = usable.filter(|it| self.ia.is_first || self.has(it) || is_unused(it));
-        permitted.min_by_key(|it| !self.has(it))
+        let choice = permitted.min_by_key(|it| !self.has(it));
+        let choice = choice.or_else(|| self.reservations().find_map(|it| self.transferred(it)));
+        if choice.is_none()
+            && let Some(reason) = self.unused_reservation(offers)
+        {
+            self.context.skips_reservation(reason);
+        }
+        choice
+    }
+
+    /// Returns the client's reserved leases that fit this IA and its link.
+    fn reservations(&self) -> impl Iterator<Item = Choice<'a>> {
+        self.request.reserved().filter_map(|(lease, _)| self.configured(lease).ok())
+    }
+
+    /// Returns the reason why no IA of the message gets a reserved lease.
+    fn unused_reservation(&self, offers: &Offers) -> Option<UnusedReservation> {
+        let unused = self.reservations().find(|it| {
+            let held = self.context.view.binding(it.key);
+            !self.is_given_already(it.key) && !held.is_some_and(|held| self.is_of_sibling(held))
+        })?;
+        Some(match self.check(&unused, offers) {
+            Err(DropReason::NotOnLink) => UnusedReservation::OnOtherLink,
+            _ => UnusedReservation::at(unused.key, self.context),
+        })
     }
 
     fn named_own(&self, offers: &Offers) -> Option<Choice<'a>> {
@@ -148,6 +173,7 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
                 pool: Some(pool),
                 reservation: None,
                 is_adopted: false,
+                transferred: None,
             })
         })
     }
@@ -185,10 +211,8 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         let keys = self.permitted_pools().flat_map(|pool| pool.keys(&context.globals().spaces));
         let keys: Vec<KeyRange> = keys.map(|(keys, _)| keys).take(POOLS_EXPLAINED_MAX).collect();
         if keys.is_empty() {
-            let mut reserved =
-                self.request.reserved().filter_map(|(it, _)| self.configured(it).ok());
             let mut all = pools(self.request.link, self.ia.sent.ia_type);
-            return (reserved.find_map(|choice| self.check(&choice, offers).err()))
+            return (self.reservations().find_map(|choice| self.check(&choice, offers).err()))
                 .or_else(|| all.find_map(|pool| self.check_pool(pool).err()))
                 .unwrap_or(DropReason::Refused(Refusal::NoPool));
         }

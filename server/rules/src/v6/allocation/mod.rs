@@ -5,6 +5,7 @@ mod allocator;
 mod infrastructure;
 mod pools;
 mod search;
+mod transfer;
 mod window;
 
 pub use infrastructure::Infrastructure;

@@ -26,6 +26,8 @@ pub(in crate::v6) struct Choice<'a> {
     pub(in crate::v6) reservation: Option<&'a ReservationKey>,
     /// The client uses it without a lease in the ledger, after `cluster resume`.
     pub(in crate::v6) is_adopted: bool,
+    /// Its record, if the device takes it over from an earlier DUID or IAID.
+    pub(in crate::v6) transferred: Option<&'a Binding>,
 }
 
 /// The search for the lease of one IA.
@@ -53,7 +55,7 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
             self.check_pool(pool.ok_or(no_pool)?)?;
         }
         let key = self.context.globals().spaces.key_of(link.vpn, prefix).ok_or(no_pool)?;
-        Ok(Choice { key, prefix, subnet, pool, reservation, is_adopted: false })
+        Ok(Choice { key, prefix, subnet, pool, reservation, is_adopted: false, transferred: None })
     }
 
     pub(super) fn check_pool(&self, pool: Pool<'_>) -> Result<(), DropReason> {
@@ -83,11 +85,11 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         let is_used = |it: &&Binding| {
             it.state == BindingState::Active || it.state == BindingState::Reset && it.until > now
         };
-        match view.binding(key).filter(is_used).and_then(Binding::ipv6) {
-            // Links may share a prefix pool, and routers with cloned DUIDs exist.
-            Some(held) if !held.prefix.is_address() && self.request.link.is_elsewhere(held) => {
-                Err(DropReason::NotOnLink)
+        match view.binding(key).filter(is_used) {
+            Some(held) if self.is_of_sibling(held) => {
+                Err(DropReason::Refused(Refusal::HeldByAnother))
             }
+            Some(held) if self.stays_elsewhere(choice, held) => Err(DropReason::NotOnLink),
             Some(_) => Ok(()),
             None if choice.reservation.is_none() && !self.is_for_clients(choice.prefix, offers) => {
                 Err(DropReason::Refused(Refusal::NoPool))
@@ -124,7 +126,7 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         is_permitted.then_some(Choice { is_adopted: true, ..choice })
     }
 
-    fn claim<'c>(&'c self, choice: &Choice<'c>) -> Claim<'c> {
+    pub(super) fn claim<'c>(&'c self, choice: &Choice<'c>) -> Claim<'c> {
         self.ia.claim(self.request, (choice.key, choice.prefix), choice.reservation)
     }
 

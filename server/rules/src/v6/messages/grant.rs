@@ -120,7 +120,11 @@ fn command(
     bind.names = names::requested(request, grant);
     bind.classes = limited_classes(request, IaType::of(choice.prefix));
     bind.reservation = choice.reservation.cloned();
-    if choice.is_adopted { Command::Adopt(bind) } else { Command::Bind(bind) }
+    match choice.transferred {
+        Some(earlier) => Command::Transfer { bind, base_index: earlier.changed_index },
+        None if choice.is_adopted => Command::Adopt(bind),
+        None => Command::Bind(bind),
+    }
 }
 
 /// Returns the client's classes that limit this type of lease.

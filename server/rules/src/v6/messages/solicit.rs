@@ -80,6 +80,7 @@ pub(super) fn assign<'m, V: LedgerView>(
         if search.ia.is_surplus { Err(DropReason::TooManyIas) } else { search.choose(offers) };
     match chosen.and_then(|choice| search.offer(&choice, offers).map(|()| choice)) {
         Ok(choice) => granting(search, choice),
+        Err(_) if let Some(choice) = search.transfer_at_limit(offers) => granting(search, choice),
         Err(reason) => IaReply::unavailable(search.ia, reason),
     }
 }

@@ -3,7 +3,7 @@
 use super::*;
 use crate::fixture::hardware;
 
-fn with_mac(ask: Ask, number: u8) -> Ask {
+pub(super) fn with_mac(ask: Ask, number: u8) -> Ask {
     ask.relayed_with(79, &[0, 1, 2, 0, 0, 0, 0, number])
 }
 

@@ -9,6 +9,7 @@ mod leasequery;
 mod messages;
 mod names;
 mod options;
+mod transfers;
 
 use super::fixture::*;
 use crate::DropReason;

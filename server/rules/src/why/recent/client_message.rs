@@ -67,7 +67,7 @@ impl ClientMessage {
             address: named.unwrap_or(Ipv4Addr::UNSPECIFIED),
             message: label,
             reply: "",
-            reason: "",
+            reason: findings.unused_reservation.map_or("", |it| it.as_str()),
             has_lease: false,
         })
     }
@@ -99,7 +99,7 @@ impl ClientMessage {
             self.address = yiaddr;
         }
         self.reply = message_type.map_or(ClientMessage::BOOTP, MessageType::as_str);
-        self.reason = reason;
+        self.explain_reply(reason);
     }
 
     /// Records that the client has a lease of the address.
@@ -127,6 +127,14 @@ impl<F: Family> ClientMessage<F> {
             reply: "",
             reason: reason.as_str(),
             has_lease: false,
+        }
+    }
+
+    /// A reply without a reason of its own keeps the one for an unused reservation.
+    #[inline]
+    pub(super) fn explain_reply(&mut self, reason: &'static str) {
+        if !reason.is_empty() {
+            self.reason = reason;
         }
     }
 

@@ -51,7 +51,7 @@ impl ClientMessage<V6> {
             address: named.map(|lease| Prefix6::new(lease.address, lease.length)).collect(),
             message: message.message_type.as_str(),
             reply: "",
-            reason: "",
+            reason: findings.unused_reservation.map_or("", |it| it.as_str()),
             has_lease: false,
         })
     }
@@ -97,6 +97,7 @@ impl ClientMessage<V6> {
             self.address = summary.leases;
         }
         self.reply = summary.message_type.as_str();
-        (self.reason, self.has_lease) = (summary.reason, summary.has_lease);
+        self.has_lease = summary.has_lease;
+        self.explain_reply(summary.reason);
     }
 }

@@ -1,0 +1,58 @@
+//! Transfers a lease to a new identity of the device that has it [AV-Q13].
+
+use super::{Applied, Applying, epoch};
+use crate::{
+    Bind, Binding, BindingEvent, BindingState, Claim, Command, Device, Globals, JournalRecord,
+    Layout, LedgerTable, LedgerView, MemberId, Refusal,
+};
+
+/// Checks whether the client of the claim may take over the lease, and returns its present record.
+///
+/// # Errors
+/// The reason for which a [`Command::Transfer`] would be refused.
+pub fn may_transfer<'v>(
+    view: &'v impl LedgerView,
+    claim: Claim<'_>,
+    device: Device<'_>,
+) -> Result<&'v Binding, Refusal> {
+    Layout::of(view).admit(claim)?;
+    let binding = view.binding(claim.address).ok_or(Refusal::NoSuchBinding)?;
+    match binding.state {
+        // Only the owner gives out a free address.
+        BindingState::Free => Err(Refusal::NoSuchBinding),
+        BindingState::Declined => Err(Refusal::Declined),
+        _ if !is_same_device(view.globals(), claim, device, binding) => Err(Refusal::HeldByAnother),
+        _ => epoch::may_renew(view.globals(), binding).map(|()| binding),
+    }
+}
+
+/// True if the record and the binding are one lease before and after a transfer. An isolated server
+/// renews the identity that it knows.
+pub(super) fn joins(globals: &Globals, record: &JournalRecord, binding: &Binding) -> bool {
+    record.device().is_some_and(|device| is_same_device(globals, record.claim(), device, binding))
+}
+
+/// True if the record is of the identity before a transfer, whatever the clocks show.
+pub(super) fn is_superseded(globals: &Globals, record: &JournalRecord, binding: &Binding) -> bool {
+    // A removed member may hand over a transfer that this ledger lacks. The reservation of one
+    // device passes to a new identity without a quorum.
+    let may_be_later = globals.members.get(&record.member).is_none_or(|it| it.removed)
+        || record.reservation.as_ref().is_some_and(|key| key.names_device());
+    !may_be_later && !record.claim().continues(binding) && joins(globals, record, binding)
+}
+
+fn is_same_device(globals: &Globals, claim: Claim<'_>, device: Device<'_>, held: &Binding) -> bool {
+    globals.version >= Command::TRANSFER_SINCE && claim.is_for(held) && device.holds(held)
+}
+
+impl<T: LedgerTable> Applying<'_, T> {
+    pub(super) fn transfer(&mut self, sender: MemberId, bind: Bind, base_index: u64) -> Applied {
+        let device = bind.device().ok_or(Refusal::HeldByAnother)?;
+        let binding = may_transfer(self.table, bind.claim(), device)?;
+        // The old identity has just renewed, or a third one was faster.
+        if binding.changed_index > base_index && binding.client != bind.client {
+            return Err(Refusal::HeldByAnother);
+        }
+        self.promise(sender, bind, BindingEvent::Renew)
+    }
+}

@@ -1,0 +1,80 @@
+//! Recognizes a device that has changed its client identifier, DUID or IAID [AV-Q13].
+
+use super::line::line_of;
+use crate::{Bind, Binding, Details, HardwareAddress, JournalRecord, Line};
+use std::net::Ipv4Addr;
+
+/// Sub-option Subscriber-ID (RFC 3993 §3).
+const SUBSCRIBER_ID: u8 = 6;
+
+/// One MAC address on one line. A client can forge the address, but its relay agent names the line.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Device<'a> {
+    hardware: &'a HardwareAddress,
+    line: Line<'a>,
+    subscriber_id: Option<&'a [u8]>,
+}
+
+impl<'a> Device<'a> {
+    /// Returns `None` without a MAC address, or without any identifier of the line.
+    pub fn new(
+        hardware: &'a HardwareAddress,
+        line: Line<'a>,
+        subscriber_id: Option<&'a [u8]>,
+    ) -> Option<Device<'a>> {
+        let has_mac = hardware.octets().iter().any(|octet| *octet != 0);
+        let has_line = match line {
+            Line::CircuitOfRemote(remote, circuit) => !(remote.is_empty() && circuit.is_empty()),
+            Line::Remote(id) | Line::Circuit(_, id) | Line::Circuit6(_, id) => !id.is_empty(),
+            Line::Unnamed(_) | Line::Unnamed6(_) => false,
+        };
+        let is_located = has_line || subscriber_id.is_some_and(|id| !id.is_empty());
+        (has_mac && is_located).then_some(Device { hardware, line, subscriber_id })
+    }
+
+    fn of(hardware: &'a HardwareAddress, giaddr: Ipv4Addr, details: &'a Details) -> Option<Self> {
+        Device::new(hardware, line_of(giaddr, details), details.relay_sub_option(SUBSCRIBER_ID))
+    }
+
+    /// True if this device got the binding, under any identity.
+    pub fn holds(self, binding: &Binding) -> bool {
+        binding.device() == Some(self)
+    }
+}
+
+impl Binding {
+    /// The device that has the address, or had it last.
+    pub fn device(&self) -> Option<Device<'_>> {
+        Device::of(&self.hardware, self.giaddr, &self.details)
+    }
+}
+
+impl Bind {
+    pub(crate) fn device(&self) -> Option<Device<'_>> {
+        Device::of(&self.hardware, self.giaddr, &self.details)
+    }
+}
+
+impl JournalRecord {
+    pub(crate) fn device(&self) -> Option<Device<'_>> {
+        Device::of(&self.hardware, self.giaddr, &self.details)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn missing_and_empty_identifiers_name_no_device() {
+        let is_device = |mac: &[u8], information: &[u8]| {
+            let details = Details::relayed(information.into());
+            Device::of(&HardwareAddress::new(1, mac), Ipv4Addr::LOCALHOST, &details).is_some()
+        };
+        for code in [1, 2, SUBSCRIBER_ID] {
+            assert!(is_device(&[2; 6], &[code, 1, 7]) && !is_device(&[2; 6], &[code, 0]));
+            assert!(!is_device(&[], &[code, 1, 7]) && !is_device(&[0; 6], &[code, 1, 7]));
+        }
+        assert!(!is_device(&[2; 6], &[]) && !is_device(&[2; 6], &[1, 0, 2, 0]));
+    }
+}
