@@ -8,11 +8,13 @@
 //!
 //! A replacement must still find its text after the rule was reworded, and `make test` checks that.
 //! So a change to the text of a rule also changes its row in the table. Those of IPv6 are in
-//! `table6.rs`, and those of combined events in `table_combined.rs`.
+//! `table6.rs`, those of combined events in `table_combined.rs`, and those of devices that change
+//! their identity in `table_devices.rs`.
 
 mod table;
 mod table6;
 mod table_combined;
+mod table_devices;
 
 use anyhow::{Context, bail, ensure};
 use std::path::{Path, PathBuf};
@@ -27,7 +29,9 @@ fn root() -> &'static Path {
 }
 
 fn mutations() -> impl Iterator<Item = &'static Mutation> {
-    table::MUTATIONS.iter().chain(table6::MUTATIONS).chain(table_combined::MUTATIONS)
+    [table::MUTATIONS, table6::MUTATIONS, table_combined::MUTATIONS, table_devices::MUTATIONS]
+        .into_iter()
+        .flatten()
 }
 
 impl Mutation {

@@ -114,7 +114,9 @@ impl World {
     /// Proposes the promises of one message at the gate of the present mode. `number` is that of
     /// the standing under which they were decided.
     fn promise(&mut self, me: usize, number: u64, asker: Asker, commands: Vec<Command>) {
-        let Some(Command::Bind(bind)) = commands.first() else { return };
+        let Some(Command::Bind(bind) | Command::Transfer { bind, .. }) = commands.first() else {
+            return;
+        };
         let (address, lease_seconds) = Leased::told(bind);
         let (now, node) = (self.now, &mut self.nodes[me]);
         if node.standing_now(now).1 == Mode::Isolated {

@@ -120,6 +120,8 @@ impl Run {
                         Story6::RenewOfUnseenLease
                             | Story6::ReleaseArrivesTwice
                             | Story6::ReleaseArrivesAfterMerge
+                            | Story6::IdentitiesChangeWhileAway
+                            | Story6::DevicesAreImitated
                     ))
                 ),
             has_ipv6: is_set("SIMULATE_IPV6") || matches!(story, Some(Story::Ipv6(_))),

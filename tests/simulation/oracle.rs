@@ -13,6 +13,7 @@ use replication_ledger::{
     BindingState, ClientKey, JournalRecord, LeaseKey, LedgerView, Merged, Octets, ReferenceTable,
     Vpn,
 };
+use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 /// Number of VPNs. The first is the global one. All have the same addresses.
@@ -55,6 +56,8 @@ pub(crate) struct Promise {
 pub(crate) struct Oracle {
     /// Promises that may still run, by address, oldest first.
     live: Vec<Vec<Promise>>,
+    /// The time at which each router last forgot its IPv6 leases. Their promises still count.
+    pub(crate) reset_at: BTreeMap<ClientKey, i64>,
     /// True after a false partner-down. Then both sides may promise one address to two clients, but
     /// each such conflict must be recorded.
     pub(crate) falsely_asserted: bool,
@@ -378,7 +381,10 @@ impl Oracle {
                 .filter(|known| known.client == *client && known.over > now)
                 .map(move |known| (known.acked_at, number))
         });
-        held.max().map(|(_, number)| address_of(number))
+        let reset_at = self.reset_at.get(client).filter(|_| vpn >= VPNS_LEN);
+        held.max()
+            .filter(|(at, _)| reset_at.is_none_or(|reset_at| at > reset_at))
+            .map(|(_, number)| address_of(number))
     }
 }
 

@@ -164,7 +164,8 @@ impl Story {
 
     /// The stories of both families.
     pub(crate) fn with_ipv6() -> impl Iterator<Item = Story> {
-        Story::ALL.into_iter().chain(Story6::ALL.map(Story::Ipv6))
+        let ipv6 = Story6::ALL.into_iter().chain(Story6::WITH_LIMITS);
+        Story::ALL.into_iter().chain(ipv6.map(Story::Ipv6))
     }
 
     /// The name in `SIMULATE_STORY` and in seeds.txt.

@@ -5,6 +5,7 @@ use crate::clients::Asker;
 use crate::draws::Draws;
 use crate::imports::PendingImport;
 use crate::ipv6::POSITIONS_LEN;
+use crate::ipv6::devices::Identity;
 use crate::leased::Leased;
 use crate::members::{Clocks, MEMBERS_LEN_MAX, Node};
 use crate::oracle::{HOSTS_LEN, Oracle};
@@ -34,6 +35,8 @@ pub(crate) struct Envelope {
 pub(crate) struct Client {
     pub(crate) key: ClientKey,
     pub(crate) hardware: HardwareAddress,
+    /// The identifiers in its DHCPv6 messages.
+    pub(crate) identity: Identity,
     /// Its circuit. Two clients share one.
     pub(crate) circuit: u8,
     /// The client sends no request before this time.
@@ -129,6 +132,8 @@ pub(crate) struct Counts {
     /// Leases of moved clients whose line was checked.
     pub(crate) lines: u64,
     pub(crate) leases6: u64,
+    /// Proposed transfers of a lease to a new identity.
+    pub(crate) transfers: u64,
     pub(crate) converged: u64,
     pub(crate) histories: u64,
     /// Checks of invariant 7 in which the client was served.
@@ -161,6 +166,7 @@ impl World {
             Client {
                 key,
                 hardware,
+                identity: Identity::of(number.into()),
                 circuit: number / 2,
                 quiet_until: 0,
                 gave_up_at: [0; POSITIONS_LEN],
@@ -344,6 +350,7 @@ impl Counts {
         self.copies += other.copies;
         self.lines += other.lines;
         self.leases6 += other.leases6;
+        self.transfers += other.transfers;
         self.converged += other.converged;
         self.histories += other.histories;
         self.served += other.served;

@@ -2,6 +2,7 @@
 //!
 //! Every second client asks for an address and a prefix in one message, as a router does.
 
+use super::devices::Identity;
 use super::network::{LINK, duid_of, lease_of, position_of};
 use super::{ADDRESSES, PREFIXES};
 use crate::clients::Asker;
@@ -34,6 +35,7 @@ pub(crate) struct Replies {
 #[derive(Clone, Debug)]
 pub(crate) struct Sent {
     client: usize,
+    identity: Identity,
     message_type: MessageType,
     /// For each IA, its position and the lease that it names.
     ias: Vec<(usize, Option<Prefix6>)>,
@@ -87,7 +89,8 @@ impl World {
             let other = if position == PREFIXES { ADDRESSES } else { PREFIXES };
             ias.push((other, self.held6(client, other)));
         }
-        Sent { client, message_type, ias, at: self.now, was_refused: false }
+        let identity = self.clients[client].identity;
+        Sent { client, identity, message_type, ias, at: self.now, was_refused: false }
     }
 
     pub(crate) fn exchange6(&mut self, me: usize, number: u64, sent: Sent) {
@@ -118,6 +121,7 @@ impl World {
                 self.propose_as(me, Proposer::Client(number), commands, Waiter::Nobody);
             }
             Some(Decided::Propose(commands, held)) => {
+                self.counts.transfers += u64::from(matches!(commands[0], Command::Transfer { .. }));
                 let asker = Asker { client: sent.client, requested_at: sent.at, held: Some(held) };
                 self.promise_now_or_late(me, number, asker, commands);
             }
@@ -319,11 +323,11 @@ impl World {
 
     /// Encodes a message as the relay agent forwards it. It has no Elapsed Time.
     fn encode6(&self, to: usize, sent: &Sent) -> Vec<u8> {
-        let (client, mut octets) = (&self.clients[sent.client], Vec::new());
+        let (Identity { duid, iaid, mac, line }, mut octets) = (sent.identity, Vec::new());
         let message = |writer: &mut Writer<'_>| {
             let [.., high, middle, low] = sent.at.to_be_bytes();
             writer.header(sent.message_type, [high, middle, low]);
-            writer.option(OptionCode::CLIENT_ID, &duid_of(sent.client));
+            writer.option(OptionCode::CLIENT_ID, &duid_of(duid));
             if !matches!(sent.message_type, MessageType::SOLICIT | MessageType::REBIND) {
                 writer.option(OptionCode::SERVER_ID, &self.nodes[to].table.globals().server_duid());
             }
@@ -331,7 +335,7 @@ impl World {
                 let ia_type = ia_type_of(*position);
                 let lease =
                     lease.map(|it| IaLease { ia_type, ..IaLease::prefix(it.address, it.len) });
-                writer.ia(ia_type, 1, 0, 0, |ia| lease.iter().for_each(|lease| ia.lease(lease)));
+                writer.ia(ia_type, iaid, 0, 0, |ia| lease.iter().for_each(|lease| ia.lease(lease)));
             }
         };
         let written = Writer::append(&mut octets, |writer| {
@@ -341,9 +345,9 @@ impl World {
                 link_address: RELAY,
                 peer_address: Ipv6Addr::new(0xfe80, 0, 0, 0, 0, 0, 1, sent.client as u16),
             });
-            writer.option(OptionCode::INTERFACE_ID, &[client.circuit]);
-            writer.option(OptionCode::REMOTE_ID, &[0, 0, 0, 9, sent.client as u8]);
-            let hardware = [&[0, 1], client.hardware.octets()].concat();
+            writer.option(OptionCode::INTERFACE_ID, &[self.clients[line].circuit]);
+            writer.option(OptionCode::REMOTE_ID, &[0, 0, 0, 9, line as u8]);
+            let hardware = [&[0, 1], self.clients[mac].hardware.octets()].concat();
             writer.option(OptionCode::CLIENT_LINKLAYER_ADDRESS, &hardware);
             writer.nested(OptionCode::RELAY_MESSAGE, message);
         });
