@@ -87,7 +87,8 @@ pub(super) fn options<'c, 'm: 'c>(
             }
         }
     }
-    found.extend(missing_vendor_class(request.message, found.iter().copied()));
+    let vendor_class = missing_vendor_class(request.message, found.iter().map(|it| &**it));
+    found.extend(vendor_class.map(Cow::Borrowed));
     found.retain(|option| match option.sending {
         Sending::Usual => requested.clone().any(|code| code.0 == option.code),
         Sending::Always => true,
