@@ -62,11 +62,17 @@ impl LinkState {
 }
 
 /// The interfaces of one entry whose clients are served.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct ServedInterfaces<F: Family> {
     /// Their addresses by interface index. No list is empty.
     pub(crate) addresses: BTreeMap<u32, Arc<[F::LinkAddress]>>,
     pub(crate) are_point_to_point: bool,
+}
+
+impl<F: Family> Default for ServedInterfaces<F> {
+    fn default() -> Self {
+        ServedInterfaces { addresses: BTreeMap::new(), are_point_to_point: false }
+    }
 }
 
 impl<F: Family> ServedInterfaces<F> {
