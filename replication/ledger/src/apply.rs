@@ -37,6 +37,7 @@ mod events;
 mod hold;
 mod hosts;
 mod import;
+mod lingering;
 mod mclt;
 mod members;
 mod merge;
@@ -398,6 +399,11 @@ impl<T: LedgerTable> Applying<'_, T> {
         if known.changed_index > base_index {
             return Err(Refusal::PromisedSince);
         }
+        // [AV-Q13] The lease stays active, so it still counts towards the limits of its line.
+        let in_use_until = self.earlier_identity_until(address);
+        if in_use_until.is_some() && event == BindingEvent::Release {
+            return Ok(Outcome::Done { count: 0 });
+        }
         let was_held = self.has_open_holding(address);
         let ended = self.table.amend(address, |binding| {
             if !binding.advance(event, now) {
@@ -407,7 +413,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             binding.changed_index = index;
             binding.cltt = now;
             binding.until = match quarantine_seconds {
-                Some(seconds) => now.plus_seconds(seconds),
+                Some(seconds) => now.plus_seconds(seconds).max(in_use_until.unwrap_or(now)),
                 None => now,
             };
             true

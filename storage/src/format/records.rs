@@ -39,7 +39,7 @@ fields! {
             23 resumed, 24 host_lease_seconds_max, 25 spaces, 26 configured_keys,
             27 host_valid_seconds_max;
         since 8: 28 recent_ends, 29 join_tokens, 30 drain_plans, 31 console_sessions,
-            32 authority_names, 33 initial_duid;
+            32 authority_names, 33 initial_duid, 34 transferred;
     }
     ConfiguredKeys { since 7: 1 pools, 2 reservations; }
     AnnouncedImport { since 7: 1 index, 2 until, 3 ranges; }

@@ -169,6 +169,9 @@ impl<T: LedgerTable> Applying<'_, T> {
         let Some(before) = self.table.binding(arrived.record.address).cloned() else {
             return Merged::History;
         };
+        if transfer::is_superseded(self.table.globals(), &arrived.record, &before) {
+            self.keep_for_earlier_identity(before.address, arrived.until);
+        }
         let event = match before.state {
             // A record that is newer than the decline means that the client got the address again.
             BindingState::Declined if arrived.is_newer(&before) => BindingEvent::Revive,
@@ -255,6 +258,10 @@ impl<T: LedgerTable> Applying<'_, T> {
         let record = &arrived.record;
         let known = self.table.binding(record.address);
         if known.map_or(0, |binding| binding.changed_index) != record.base_index {
+            return self.overtaken(&arrived);
+        }
+        // [AV-Q13] A client cannot give up what an earlier identity may still use.
+        if self.earlier_identity_until(record.address).is_some() {
             return self.overtaken(&arrived);
         }
         let before = match known {

@@ -1,9 +1,9 @@
 //! Transfers a lease to a new identity of the device that has it [AV-Q13].
 
-use super::{Applied, Applying, epoch};
+use super::{Applied, Applying, epoch, lingering};
 use crate::{
     Bind, Binding, BindingEvent, BindingState, Claim, Command, Device, Globals, JournalRecord,
-    Layout, LedgerTable, LedgerView, MemberId, Refusal,
+    Layout, LeaseKey, LedgerTable, LedgerView, MemberId, Refusal, Timestamp,
 };
 
 /// Checks whether the client of the claim may take over the lease, and returns its present record.
@@ -53,6 +53,24 @@ impl<T: LedgerTable> Applying<'_, T> {
         if binding.changed_index > base_index && binding.client != bind.client {
             return Err(Refusal::HeldByAnother);
         }
+        if binding.client != bind.client {
+            self.keep_for_earlier_identity(bind.address, binding.promised_until());
+        }
         self.promise(sender, bind, BindingEvent::Renew)
+    }
+
+    /// Remembers the promise to a replaced identity, which may be a clone that is still running.
+    pub(super) fn keep_for_earlier_identity(&mut self, address: LeaseKey, until: Timestamp) {
+        if until > self.earlier_identity_until(address).unwrap_or(self.now) {
+            let transferred = &mut self.table.globals_mut().transferred;
+            transferred.remove(&address);
+            lingering::make_room(transferred, self.now);
+            transferred.insert(address, until);
+        }
+    }
+
+    /// Returns the end of the promise to a replaced identity, unless it is over.
+    pub(super) fn earlier_identity_until(&self, address: LeaseKey) -> Option<Timestamp> {
+        self.table.globals().transferred.get(&address).copied().filter(|until| *until > self.now)
     }
 }

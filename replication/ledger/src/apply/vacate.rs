@@ -1,13 +1,10 @@
 //! Ends a promise or a quarantine before its time, because nobody uses the address any more.
 
-use super::{Applied, Applying};
+use super::{Applied, Applying, lingering};
 use crate::cluster::partner_down::finite_lease_seconds_max;
 use crate::leases::binding::BindingEvent;
 use crate::view::LedgerTable;
 use crate::{BindingState, ClientKey, LeaseKey, Outcome, Refusal, Timestamp};
-
-/// The most vacated addresses that the ledger remembers.
-const VACATED_LEN_MAX: usize = 4096;
 
 impl<T: LedgerTable> Applying<'_, T> {
     // [AV-W1] Only the promise that the sender saw ends. The second step of AV-Q4 still follows.
@@ -45,12 +42,8 @@ impl<T: LedgerTable> Applying<'_, T> {
         let now = self.now;
         let globals = self.table.globals_mut();
         let longest = now.plus_seconds(finite_lease_seconds_max(globals));
-        globals.vacated.retain(|_, until| *until > now);
-        if globals.vacated.len() >= VACATED_LEN_MAX {
-            let soonest = globals.vacated.iter().min_by_key(|(_, until)| **until);
-            let soonest = soonest.map(|(address, _)| *address);
-            globals.vacated.retain(|address, _| Some(*address) != soonest);
-        }
+        globals.transferred.remove(&address);
+        lingering::make_room(&mut globals.vacated, now);
         globals.vacated.insert(address, told.min(longest));
     }
 }

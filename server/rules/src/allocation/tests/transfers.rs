@@ -166,34 +166,73 @@ fn a_merged_renewal_of_the_old_identity_extends_the_new_one() {
         let key = site.obtain(client(1, 1, "a")).expect("a lease");
         let old = site.fixture.cluster.table.binding(key).expect("a lease").clone();
         assert_eq!(site.obtain(client(2, 1, "a")), Ok(key));
-        let (cluster, now) = (&mut site.fixture.cluster, RunningTime(0));
+        let cluster = &mut site.fixture.cluster;
         cluster.pass(60);
-        let record = JournalRecord {
-            member: MemberId(2),
-            session: Session(1),
-            sequence: 1,
-            kind: JournalKind::Promise,
-            address: key,
-            client: old.client,
-            hardware: old.hardware,
-            until: RunningTime::NEVER,
-            cltt: now,
-            since: now,
-            off_millis: 0,
-            base_index: old.changed_index,
-            reservation: None,
-            giaddr: old.giaddr,
-            details: old.details,
-            classes: old.classes,
-            names: RequestedNames::Unsaid,
-            first: None,
-        };
-        let merge = Merge { record, follows: 0, sent_at: now, is_over: false, off_millis: 0 };
         assert_eq!(
-            cluster.commit(2, Command::Merge(merge.into())),
+            cluster.commit(2, merge_of(old, JournalKind::Promise, RunningTime::NEVER)),
             Outcome::Merged(Merged::Active)
         );
         assert_eq!(cluster.table.binding(key).map(|it| it.until), Some(Timestamp::NEVER));
+        assert_eq!(cluster.table.globals().transferred[&key], Timestamp::NEVER);
         assert!(site.renews(client(2, 1, "a"), key));
     });
+}
+
+/// Returns the merge of what member 2 has just journaled for this binding.
+fn merge_of(seen: Binding, kind: JournalKind, until: RunningTime) -> Command {
+    let now = RunningTime(0);
+    let record = JournalRecord {
+        member: MemberId(2),
+        session: Session(1),
+        sequence: 1,
+        kind,
+        address: seen.address,
+        client: seen.client,
+        hardware: seen.hardware,
+        until,
+        cltt: now,
+        since: now,
+        off_millis: 0,
+        base_index: seen.changed_index,
+        reservation: None,
+        giaddr: seen.giaddr,
+        details: seen.details,
+        classes: seen.classes,
+        names: RequestedNames::Unsaid,
+        first: None,
+    };
+    let merge = Merge { record, follows: 0, sent_at: now, is_over: false, off_millis: 0 };
+    Command::Merge(merge.into())
+}
+
+// proves [AV-Q13]
+#[test]
+fn a_new_identity_cannot_free_a_lease_before_the_old_promise_ends() {
+    let ends: [fn(Binding) -> Command; 3] = [
+        |it| Command::Release { address: it.address, client: it.client, base_index: u64::MAX },
+        |Binding { address, client, .. }| Command::Decline {
+            address,
+            client,
+            base_index: u64::MAX,
+            quarantine_seconds: 1,
+        },
+        |it| merge_of(it, JournalKind::Release, RunningTime(0)),
+    ];
+    for (end, is_over) in ends.into_iter().flat_map(|end| [(end, false), (end, true)]) {
+        for_each_kind(ONE_PER_LINE, |site| {
+            let key = site.obtain(client(1, 1, "a")).expect("a lease");
+            let lease =
+                |site: &Site| site.fixture.cluster.table.binding(key).expect("a lease").clone();
+            let promised = lease(site).until;
+            site.fixture.cluster.pass(60);
+            assert_eq!(site.obtain(client(2, 1, "a")), Ok(key));
+            if is_over {
+                site.fixture.cluster.now = promised;
+            }
+            let command = end(lease(site));
+            site.fixture.cluster.commit(2, command);
+            assert!(lease(site).until >= promised);
+            assert!(!is_over || lease(site).state != BindingState::Active);
+        });
+    }
 }
