@@ -31,13 +31,14 @@ pub(super) fn release<'m, V: LedgerView>(
     if context.globals().recent_ends.contains(exchange, context.now) {
         return Ok(Intent::Reply(success(request, unknown)));
     }
-    let mut is_refused = false;
+    let (mut is_refused, mut is_on_other_line) = (false, false);
     for ia in ias.iter().filter(|ia| ia.is_for_addresses() || !is_decline) {
         let search = Search { request: &request, ia, context, earlier: &[] };
         let (mut is_known, mut reason) = (false, DropReason::NoBinding);
         for (binding, held) in ia.named_options().filter_map(|lease| running(&search, &lease)) {
             if let Err(refusal) = check_place(binding, held, &request) {
                 (reason, is_refused) = (refusal, true);
+                is_on_other_line |= is_on_link_of(held, &request);
                 continue;
             }
             is_known = true;
@@ -52,6 +53,7 @@ pub(super) fn release<'m, V: LedgerView>(
             unknown.push(IaReply::refusing(ia, StatusCode::NO_BINDING, reason));
         }
     }
+    let is_first = request.message.elapsed_centiseconds().is_none_or(|elapsed| elapsed == 0);
     let plan = success(request, unknown);
     let record = context.globals().version >= RecentEnds::SINCE;
     let record = record.then_some(Command::RecordEnd(exchange));
@@ -61,11 +63,12 @@ pub(super) fn release<'m, V: LedgerView>(
     match (commands.len(), record) {
         // The client repeats its message, which the member that knows the lease may have missed.
         (0, _) if !context.mode.commits() => Err(DropReason::LeaseUncertain),
-        // The exchange is not recorded: its copy from the lease's own relay agent must still count.
-        (0, _) if is_refused => Ok(Intent::Reply(plan)),
+        // [AV-Q3] A Reply needs a record, which would cancel the copy from a redundant relay agent
+        // that names the lease's own line. That copy has time until the client retransmits.
+        (0, _) if is_on_other_line && is_first => Err(DropReason::NotFromClient),
         // [AV-Q3] This member may not have applied the lease yet. After the Reply, the client can
         // get it again before another server's copy arrives.
-        (0, Some(record)) if named.any(is_on_link) => {
+        (0, Some(record)) if is_refused || named.any(is_on_link) => {
             Ok(Intent::Promise { commands: vec![record], reply: LeaseReply::new(plan, 1) })
         }
         (0, _) => Ok(Intent::Reply(plan)),
@@ -133,13 +136,6 @@ pub(super) fn check_place(
     held: &Details6,
     request: &Request<'_>,
 ) -> Result<(), DropReason> {
-    let link = request.link;
-    let has_no_subnet = || {
-        held.prefix.is_address()
-            && link.settings.subnet_position(link.vpn, held.prefix.address).is_none()
-    };
-    let is_on_link =
-        !link.is_elsewhere(held) && (place_of(link, held.prefix).is_some() || has_no_subnet());
     let sender = SubscriberLine {
         circuit_id: request.parsed.interface_id(),
         remote_id: request.parsed.remote_id(),
@@ -148,5 +144,15 @@ pub(super) fn check_place(
     // An imported lease has no line.
     let line = SubscriberLine::of(binding);
     let is_on_line = line == SubscriberLine::default() || line.admits(sender);
-    if is_on_link && is_on_line { Ok(()) } else { Err(DropReason::NotFromClient) }
+    if is_on_link_of(held, request) && is_on_line { Ok(()) } else { Err(DropReason::NotFromClient) }
+}
+
+fn is_on_link_of(held: &Details6, request: &Request<'_>) -> bool {
+    let link = request.link;
+    let has_no_subnet = || {
+        held.prefix.is_address()
+            && link.settings.subnet_position(link.vpn, held.prefix.address).is_none()
+    };
+
+    !link.is_elsewhere(held) && (place_of(link, held.prefix).is_some() || has_no_subnet())
 }

@@ -151,7 +151,7 @@ fn release_ends_only_own_leases_and_only_from_their_line() {
     let other = fixture.reply(&Ask::solicit(2).behind("a").then(Type::RELEASE, &leases));
     assert_eq!(other.statuses(), [StatusCode::NO_BINDING; 2]);
     for forger in [router(1), router(1).behind("b"), router(1).behind("a").on(SECOND_LINK)] {
-        let reply = fixture.reply(&forger.then(Type::RELEASE, &leases));
+        let reply = fixture.reply(&forger.then(Type::RELEASE, &leases).with(8, &[0, 100]));
         assert_eq!(reply.option(13), Some(&[0, 0][..]));
         assert_eq!(
             (reply.statuses(), reply.summary.reason),
@@ -176,10 +176,27 @@ fn redundant_relay_agents_are_one_place_and_their_lines_stay_distinct() {
         // All are copies of one exchange, so the refused ones must not suppress the last.
         let has_ended =
             [on_line(b"b", b"x"), on_line(b"a", b"y"), on_line(b"a", b"x")].map(|ask| {
-                fixture.reply(&ask.on("2001:db8:1::2").then(message_type, &leases));
-                fixture.binding(leases[0]).state != BindingState::Active
+                let reply = fixture.serve(&ask.on("2001:db8:1::2").then(message_type, &leases));
+                let has_ended = fixture.binding(leases[0]).state != BindingState::Active;
+                assert_eq!(reply.is_ok(), has_ended);
+                has_ended
             });
         assert_eq!(has_ended, [false, false, true]);
+    }
+}
+
+// proves [AV-Q3]
+#[test]
+fn a_late_copy_of_an_answered_release_ends_nothing_even_if_the_first_was_refused() {
+    let client = Ask::solicit(1).only(NA).behind("a");
+    let other_line = Ask::solicit(1).only(NA).behind("b");
+    for (elsewhere, elapsed) in [(client.clone().on(SECOND_LINK), 0), (other_line, 100)] {
+        let mut fixture = Fixture6::new().upgraded();
+        let leases = fixture.obtain(&client);
+        fixture.reply(&elsewhere.then(Type::RELEASE, &leases).with(8, &[0, elapsed]));
+        assert_eq!(fixture.obtain(&client), leases);
+        fixture.reply(&client.then(Type::RELEASE, &leases));
+        assert_eq!(fixture.binding(leases[0]).state, BindingState::Active);
     }
 }
 
