@@ -162,7 +162,10 @@ impl<'q, V: LedgerView> Quota<'q, '_, V> {
         let max_with_room = limit.default.map_or(max, |_| ADDRESSES_PER_MAC_WITH_ROOM);
         let others = self.others_with_mac().filter(|it| is_on_link(it));
         let count = others.take(max_with_room).count() + self.uncommitted;
-        let is_full = count >= max_with_room || count >= max && self.are_nearly_full(pools());
+        // IPv6 pools are usually so large that any number of hosts behind one bridge does no harm.
+        let has_ceiling = limit.default.is_none() || !self.client.is_ipv6();
+        let is_full =
+            has_ceiling && count >= max_with_room || count >= max && self.are_nearly_full(pools());
         if is_full {
             self.context.refused_by(limit.default);
         }

@@ -227,7 +227,7 @@ table! {
          to 4 when fewer than 20% of the pool addresses are free. If the client identifiers all \
          belong to one client, set `clients.ignore_client_id`. Otherwise, raise the limit. For \
          DHCPv6, the keys are `clients6.addresses_per_mac` and `clients6.prefixes_per_mac`, and \
-         the default drops to 8.";
+         the default is 8 when the pools are that full, and otherwise unlimited.";
     /// The clients of this class have all addresses that they may have.
     ClassLimit => "class_limit",
         "The client's class has reached its lease limit (the class's `addresses` setting). Release \

@@ -1,6 +1,8 @@
 //! The limits of a line, a MAC address and a class.
 
-use super::site::{BLANK_LINE, Kind, POOL_LEN, Policy, client, for_each_kind};
+use super::site::{BLANK_LINE, Kind, POOL_LEN, Policy, Site, client, for_each_kind};
+use crate::v6::fixture::Fixture6;
+use replication_ledger::Version;
 
 // proves [O-08]
 #[test]
@@ -48,4 +50,22 @@ fn a_full_class_serves_only_its_present_clients() {
         assert_eq!(site.obtain(client(1, 1, "a")), Ok(first));
         assert!(site.obtain(client(3, 3, "b")).is_ok());
     });
+}
+
+#[test]
+fn ipv6_hosts_behind_one_mac_address_are_served_while_the_pool_has_room() {
+    let mut site = Site { kind: Kind::Ipv6, fixture: Fixture6::new() };
+    for id in 0..80 {
+        site.obtain(client(id, 1, "")).expect("a lease");
+    }
+}
+
+#[test]
+fn ipv6_lines_that_share_a_mac_address_can_fill_the_pool() {
+    let lines = ["a", "b", "c", "d", "e", "f", "g", "h"];
+    for kind in [Kind::Ipv6, Kind::Prefix] {
+        let mut site = Site::new(kind, Policy::default(), Version(7));
+        let served = site.served(|id| client(id, 1, lines[usize::from(id) % lines.len()]));
+        assert_eq!(served, usize::from(POOL_LEN));
+    }
 }

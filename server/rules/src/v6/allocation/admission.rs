@@ -85,7 +85,10 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
                 && it.vpn() == link.vpn
                 && link.subnet_of(it.link()).is_some()
         };
-        self.quota().is_mac_full(limit, |it| it.ipv6().is_some_and(counts), || self.pool_keys())
+        // The routers of different subscribers may share a MAC address.
+        let is_on_line = |it: &Binding| configured.is_some() || it.line() == self.request.line();
+        let is_counted = |it: &Binding| it.ipv6().is_some_and(counts) && is_on_line(it);
+        self.quota().is_mac_full(limit, is_counted, || self.pool_keys())
     }
 
     /// Returns the keys of the link's pools for this type of IA.
