@@ -9,6 +9,9 @@ use replication_ledger::{Boot, Condition, Conditional, LeaseTimeOverrides, Optio
 
 const _: () = assert!(CONDITIONALS_MAX <= Conditional::LEN_MAX);
 
+/// The beginning of the message about a list that exceeds [`CONDITIONALS_MAX`].
+pub(super) const TOO_MANY: &str = "too many `when` entries";
+
 /// The values that a level sets for all of its clients.
 pub(super) struct Unconditional<'l> {
     pub(super) options: &'l [OptionValue],
@@ -48,7 +51,7 @@ pub(super) fn read_list<T>(
     for item in list.map(|item| item.items()).unwrap_or_default() {
         if all.len() + outer.len() >= CONDITIONALS_MAX {
             item.fail(format!(
-                "too many `when` entries (the limit is {} per section, including entries \
+                "{TOO_MANY} (the limit is {} per section, including entries \
                  inherited from enclosing sections); merge entries that set the same values",
                 CONDITIONALS_MAX
             ));

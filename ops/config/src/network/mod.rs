@@ -103,7 +103,7 @@ pub fn network_with_warnings(
     file: &str,
     text: &str,
 ) -> Result<(Settings, Vec<Problem>), InvalidFile> {
-    network_with_default(file, text, VendorSubOptions::Merge)
+    network_with_default(file, text, VendorSubOptions::MergeIfValid)
 }
 
 /// Does the same as [`network_with_warnings`], with this default of `cluster.vendor_sub_options`.
@@ -111,6 +111,25 @@ pub fn network_with_warnings(
 /// # Errors
 /// Those of [`network`].
 pub fn network_with_default(
+    file: &str,
+    text: &str,
+    default: VendorSubOptions,
+) -> Result<(Settings, Vec<Problem>), InvalidFile> {
+    let invalid = match read_file(file, text, default) {
+        Err(invalid) if default == VendorSubOptions::MergeIfValid => invalid,
+        read => return read,
+    };
+    let excess = invalid.problems.iter().find(|it| it.reason.starts_with(conditionals::TOO_MANY));
+    let Some(excess) = excess.cloned() else { return Err(invalid) };
+    let (settings, mut warnings) = read_file(file, text, VendorSubOptions::Replace)?;
+    let reason = "vendor sub-options are not merged across levels, because this section would \
+                  inherit too many `when` entries; remove some entries, or set \
+                  vendor_sub_options = \"replace\" in [cluster]";
+    warnings.insert(0, Problem { reason: reason.into(), ..excess });
+    Ok((settings, warnings))
+}
+
+fn read_file(
     file: &str,
     text: &str,
     default: VendorSubOptions,
@@ -140,7 +159,7 @@ pub fn reservation_problems(text: &str, reasons: &RefusedReservations) -> Vec<Pr
     let table = parse(text, &problems);
     let read = table
         .as_ref()
-        .map(|table| read(Section::root(table, &problems), reasons, VendorSubOptions::Merge));
+        .map(|table| read(Section::root(table, &problems), reasons, VendorSubOptions::Replace));
     drop(table);
     let invalid = problems.conclude("", read).err();
     let mut found = invalid.map(|invalid| invalid.problems).unwrap_or_default();
@@ -159,7 +178,7 @@ fn read(
     refused: &RefusedReservations,
     default: VendorSubOptions,
 ) -> Settings {
-    let merges_vendor_options = default == VendorSubOptions::Merge;
+    let merges_vendor_options = default != VendorSubOptions::Replace;
     let mut settings = Settings { merges_vendor_options, ..Settings::default() };
     if let Some(cluster) = root.section("cluster") {
         read_cluster(cluster, &mut settings);

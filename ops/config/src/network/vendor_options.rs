@@ -4,11 +4,16 @@ use replication_ledger::{Globals, OptionValue, OptionValue6, Settings, Version};
 use server_wire::VendorOption;
 use std::collections::{BTreeMap, BTreeSet};
 
+const MERGE_SINCE: Version = Version(8);
+
 /// How the sub-options of options 17 and 125 at one level relate to those of other levels.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum VendorSubOptions {
     /// Each sub-option comes from the most specific level that sets it.
     Merge,
+    /// `Merge`, unless the file is valid only with `Replace`. Merging keeps inherited `when` entries
+    /// that replacing drops, so a file from an earlier release may exceed their limit.
+    MergeIfValid,
     /// All sub-options come from one level.
     Replace,
 }
@@ -16,7 +21,7 @@ pub enum VendorSubOptions {
 impl VendorSubOptions {
     /// Returns the default for a whole configuration that is applied in this data format.
     pub fn for_apply(version: Version) -> Self {
-        if version >= Version(8) { Self::Merge } else { Self::Replace }
+        if version >= MERGE_SINCE { Self::MergeIfValid } else { Self::Replace }
     }
 
     /// Returns the default for an edit of single objects, such as a subnet. It keeps the active
@@ -24,7 +29,7 @@ impl VendorSubOptions {
     pub fn for_edit(globals: &Globals) -> Self {
         let active = &globals.settings;
         let replaces = !active.merges_vendor_options && are_configured(active);
-        if replaces { Self::Replace } else { Self::for_apply(globals.version) }
+        if replaces || globals.version < MERGE_SINCE { Self::Replace } else { Self::Merge }
     }
 }
 

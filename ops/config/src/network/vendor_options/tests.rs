@@ -98,3 +98,18 @@ fn a_host_stores_its_table_as_compact_json_and_without_the_flag() {
     let host = crate::host(&serde_json::from_str(entry).expect("JSON"), &globals).expect("a host");
     assert!(host.options_source.contains(r#""9":{"#) && !host.options[0].merges);
 }
+
+#[test]
+fn a_file_with_too_many_entries_for_merging_stays_valid() {
+    for subnet in ["subnet", "subnet6"] {
+        let text = LEVELS.to_owned() + &format!("[[{subnet}.when]]\nmatch = 'known'\n").repeat(64);
+        let (settings, warnings) = crate::network_with_warnings("", &text).expect("it is valid");
+        assert!(warnings[0].reason.contains("not merged"), "{warnings:?}");
+        assert_eq!(settings, read(&text, Replace));
+        assert_eq!(settings, read(&text, VendorSubOptions::for_apply(Version(8))));
+        assert!(crate::network_with_default("", &text, Merge).is_err(), "an edit must not switch");
+        assert!(
+            crate::network("", &format!("cluster.vendor_sub_options = 'merge'{text}")).is_err()
+        );
+    }
+}
