@@ -74,7 +74,7 @@ fn the_examples_of_the_pages_are_valid() {
     let blocks = pages.iter().flat_map(|page| page.split("```"));
     let examples = blocks.filter_map(|block| block.strip_prefix("toml network"));
     let examples: Vec<_> = examples.filter(|text| text.contains("options6")).map(read).collect();
-    assert_eq!(examples.len(), 3);
+    assert_eq!(examples.len(), 4);
 }
 
 #[test]
