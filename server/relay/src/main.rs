@@ -125,7 +125,9 @@ fn act(action: Action) -> Result<()> {
         Action::Status { running } => ask(&running, Command::Status),
         Action::List { refused, json, family, running } => {
             ask(&running, Command::List { refused, json, family })?;
-            if family.is_none() && request(&running, Command::Families)? == BOTH_FAMILIES {
+            if family.is_none()
+                && request(&running, Command::Families).is_ok_and(|it| it == BOTH_FAMILIES)
+            {
                 eprintln!("Note: only IPv4 is listed. Add `--family all` to include IPv6.");
             }
             Ok(())

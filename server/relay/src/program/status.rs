@@ -10,6 +10,7 @@ use crate::program::server_health::ServerHealth;
 use crate::program::state_dir::mac_text;
 use crate::settings::{GuardMode, InterfaceIndex};
 use crate::tracking::Tracker;
+use crate::tracking::counters::Counters;
 use crate::tracking::recovery::Recovery;
 use serde::Serialize;
 use std::fmt::{Display, Write};
@@ -76,10 +77,7 @@ fn status<F: Describing>(refused: [u64; 5], device: &Device<F>) -> String {
     line("guard", guard_state(device));
     let refused = refused.iter().zip(F::REFUSED).map(|(count, what)| format!("{count} {what}"));
     line("refused", Vec::from_iter(refused).join(", "));
-    let dropped: u64 = counters.dropped.values().sum();
-    let reasons = counters.dropped.iter().map(|(why, count)| format!("; {count} {}", why.as_str()));
-    let reasons = String::from_iter(reasons);
-    line("relayed", format!("{} messages, {dropped} dropped{reasons}", counters.relayed));
+    line("relayed", message_counts::<F>(counters));
     for (index, interface) in settings.all_interfaces() {
         let (state, guard) = (interface_state(device, index), guard_note(F::mode(interface)));
         line("interface", format!("{}: {state}{guard}", interface.name));
@@ -91,6 +89,14 @@ fn status<F: Describing>(refused: [u64; 5], device: &Device<F>) -> String {
         );
     }
     text
+}
+
+/// The released format of this line has drop reasons only for IPv6.
+fn message_counts<F: Relaying>(Counters { relayed, dropped, .. }: &Counters) -> String {
+    let total: u64 = dropped.values().sum();
+    let reasons = dropped.iter().map(|(why, count)| format!("; {count} {}", why.as_str()));
+    let reasons = if F::IS_IPV6 { reasons.collect() } else { String::new() };
+    format!("{relayed} messages, {total} dropped{reasons}")
 }
 
 fn interface_state<F: Describing>(device: &Device<F>, interface: InterfaceIndex) -> String {
@@ -205,4 +211,20 @@ async fn ask<F: Describing>(device: &SharedDevice<F>, address: IpAddr) -> String
         }
     }
     text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::drop_reason::RelayDropReason;
+    use crate::v4::concentrator::V4;
+    use crate::v6::concentrator::V6;
+
+    #[test]
+    fn message_counts_keep_their_released_format() {
+        let mut counters = Counters::default();
+        counters.count(Err(RelayDropReason::UnknownServer));
+        assert_eq!(message_counts::<V4>(&counters), "0 messages, 1 dropped");
+        assert_eq!(message_counts::<V6>(&counters), "0 messages, 1 dropped; 1 unknown_server");
+    }
 }
