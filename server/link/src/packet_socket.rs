@@ -3,7 +3,7 @@
 use crate::Queue;
 use crate::filter::filter;
 use crate::frame6::{ALL_AGENTS, ALL_SERVERS};
-use crate::interfaces::ETHERNET;
+use crate::interfaces::{ChangedInterfaces, ETHERNET};
 use nix::errno::Errno;
 use nix::libc;
 use nix::sys::socket::sockopt::{RcvBuf, RcvBufForce, ReceiveTimeout, SndBuf, SndBufForce};
@@ -138,18 +138,21 @@ impl PacketSocket {
 impl<S: AsFd + AsRawFd> PacketSocket<S> {
     /// Returns false after the interface went down or was deleted, even if another one has its
     /// number now.
-    pub fn serves(&self, index: u32) -> bool {
+    fn serves(&self, index: u32) -> bool {
         // The kernel reports the error once: either here or when the socket receives.
         let failed = SockRef::from(&self.socket).take_error().is_ok_and(|error| error.is_some());
         self.index == index && !failed && !self.was_down.load(Ordering::Relaxed)
     }
 
+    /// Restores the multicast memberships if the interface has changed. Returns false if the socket
+    /// must be replaced.
+    pub fn resume(&self, index: u32, changed: &ChangedInterfaces) -> bool {
+        self.serves(index) && (!changed.contains(index) || self.rejoin_groups().is_ok())
+    }
+
     /// Joins the multicast groups again. The kernel drops the memberships of an interface without
     /// telling its sockets, for example while the MTU is below 1280.
-    ///
-    /// # Errors
-    /// The interface is gone, or has no IPv6.
-    pub fn rejoin_groups(&self) -> io::Result<()> {
+    fn rejoin_groups(&self) -> io::Result<()> {
         self.leave_groups();
         let Some((socket, groups)) = &self.groups else { return Ok(()) };
         groups.iter().try_for_each(|group| socket.join_multicast_v6(group, self.index))

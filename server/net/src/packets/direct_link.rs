@@ -23,7 +23,7 @@ use crate::packets::served_interfaces::{LinkState, Selection, ServedInterfaces, 
 use crate::targets;
 use nix::errno::Errno;
 use parking_lot::{Mutex, RwLock};
-use server_link::{PacketSocket, Queue, Wanted};
+use server_link::{ChangedInterfaces, PacketSocket, Queue, Wanted};
 use server_rules::DropReason;
 use server_wire::DecodeReason;
 use std::cell::LazyCell;
@@ -80,9 +80,10 @@ impl<F: Family> DirectLink<F> {
     }
 
     /// Opens or closes the socket and updates the addresses.
-    pub(crate) fn update(&self, selection: Selection<'_, F>) {
+    pub(crate) fn update(&self, selection: Selection<'_, F>, changed: &ChangedInterfaces) {
         let Selection { socket, served, mut name, mut state } = selection;
-        let open = socket.map(|index| self.reopen(index, served)).transpose();
+        let kept = self.keep_or_retire(socket, changed);
+        let open = socket.map(|index| self.reopen(kept, index, served)).transpose();
         if let Err(error) = &open {
             (name, state) = (&self.name, LinkState::Refused(error.kind()));
         }
@@ -90,11 +91,30 @@ impl<F: Family> DirectLink<F> {
         self.log_change(name, state);
     }
 
-    /// Keeps the present socket if it still serves this index.
-    fn reopen(&self, index: u32, served: ServedInterfaces<F>) -> io::Result<OpenLink<F>> {
-        let known = self.open.read().clone();
-        let socket = match known {
-            Some(open) if open.socket.serves(index) => {
+    /// Returns the open link if its socket still serves this index. Otherwise the socket leaves its
+    /// multicast groups now, because the receiving thread may close it after a new one has joined.
+    fn keep_or_retire(
+        &self,
+        index: Option<u32>,
+        changed: &ChangedInterfaces,
+    ) -> Option<Arc<OpenLink<F>>> {
+        let open = self.open.read().clone()?;
+        let is_usable = index.is_some_and(|index| open.socket.resume(index, changed));
+        if !is_usable {
+            open.socket.leave_groups();
+        }
+        is_usable.then_some(open)
+    }
+
+    /// Opens a socket unless one was `kept`.
+    fn reopen(
+        &self,
+        kept: Option<Arc<OpenLink<F>>>,
+        index: u32,
+        served: ServedInterfaces<F>,
+    ) -> io::Result<OpenLink<F>> {
+        let socket = match kept {
+            Some(open) => {
                 if !is_pattern(&self.name) && open.served.addresses != served.addresses {
                     tracing::info!(
                         target: targets::DIRECT_LINK,
@@ -104,7 +124,7 @@ impl<F: Family> DirectLink<F> {
                 }
                 Arc::clone(&open.socket)
             }
-            _ => {
+            None => {
                 Arc::new(PacketSocket::open(index, F::WANTED, SOCKET_BUFFER_LEN, STOP_CHECK_EVERY)?)
             }
         };
@@ -254,7 +274,7 @@ mod tests {
     #[test]
     fn a_link_that_is_not_served_has_no_addresses_and_sends_nothing() {
         let link = DirectLink::<Dhcp4>::new("nowhere0".to_owned(), false);
-        link.update(Selection::of(link.name(), &[], &[].into()));
+        link.update(Selection::of(link.name(), &[], &[].into()), &ChangedInterfaces::default());
         assert_eq!(link.fault(), Some(("nowhere0".to_owned(), "absent")));
         assert!(link.addresses().is_none() && !link.has_beside(Ipv4Addr::LOCALHOST));
     }

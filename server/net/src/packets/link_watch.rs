@@ -9,7 +9,7 @@ use crate::packets::service::Service;
 use crate::packets::threads::AllSockets;
 use crate::targets;
 use replication_member::Observation;
-use server_link::{Interface, InterfaceChanges, interfaces};
+use server_link::{ChangedInterfaces, Interface, InterfaceChanges, interfaces};
 use std::collections::BTreeMap;
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -19,17 +19,21 @@ use std::time::Instant;
 ///
 /// # Errors
 /// The interfaces cannot be read.
-pub(crate) fn update_links(sockets: &AllSockets) -> io::Result<()> {
+pub(crate) fn update_links(sockets: &AllSockets, changed: &ChangedInterfaces) -> io::Result<()> {
     let all = interfaces()?;
-    update_family(&sockets.v4.links, &all);
-    update_family(&sockets.v6.links, &all);
+    update_family(&sockets.v4.links, &all, changed);
+    update_family(&sockets.v6.links, &all, changed);
     Ok(())
 }
 
-fn update_family<F: Family>(links: &[DirectLink<F>], all: &BTreeMap<String, Interface>) {
+fn update_family<F: Family>(
+    links: &[DirectLink<F>],
+    all: &BTreeMap<String, Interface>,
+    changed: &ChangedInterfaces,
+) {
     let entries: Vec<&str> = links.iter().map(DirectLink::name).collect();
     for link in links {
-        link.update(Selection::of(link.name(), &entries, all));
+        link.update(Selection::of(link.name(), &entries, all), changed);
     }
 }
 
@@ -50,6 +54,7 @@ pub(crate) fn watch(
 ) {
     let mut updated_at = Instant::now();
     let mut was_deaf = false;
+    let mut changed = ChangedInterfaces::default();
     while !stop.load(Ordering::Acquire) {
         let (links, links6) = (&sockets.v4.links, &sockets.v6.links);
         let unserved: Vec<_> = links.iter().filter_map(DirectLink::fault).collect();
@@ -59,12 +64,16 @@ pub(crate) fn watch(
         if std::mem::replace(&mut was_deaf, is_deaf) != is_deaf {
             service.backend.observe(Observation::Deaf(is_deaf));
         }
-        if !interface_changes.wait() && updated_at.elapsed() < INTERFACES_CHECK_EVERY {
+        if !interface_changes.collect(&mut changed) && updated_at.elapsed() < INTERFACES_CHECK_EVERY
+        {
             continue;
         }
         updated_at = Instant::now();
-        if let Err(error) = update_links(sockets) {
-            tracing::warn!(target: targets::LINK_WATCH, event = "interfaces_unknown", %error);
+        match update_links(sockets, &changed) {
+            Ok(()) => changed = ChangedInterfaces::default(),
+            Err(error) => {
+                tracing::warn!(target: targets::LINK_WATCH, event = "interfaces_unknown", %error);
+            }
         }
     }
 }

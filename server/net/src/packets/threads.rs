@@ -17,7 +17,7 @@ use crate::v4::prober::probe;
 use crate::v6::reconfigure::{self, Reconfigurer};
 use crate::v6::{Dhcp6, member_watch};
 use parking_lot::Mutex;
-use server_link::{InterfaceChanges, PacketSocket};
+use server_link::{ChangedInterfaces, InterfaceChanges, PacketSocket};
 use std::net::{SocketAddrV4, SocketAddrV6};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -95,7 +95,7 @@ impl Listeners {
                 let opened = InterfaceChanges::open(STOP_CHECK_EVERY);
                 let interface_changes =
                     opened.map_err(|source| ListenError::Interfaces { source })?;
-                link_watch::update_links(&sockets)
+                link_watch::update_links(&sockets, &ChangedInterfaces::default())
                     .map_err(|source| ListenError::Interfaces { source })?;
                 Some(interface_changes)
             }

@@ -1,6 +1,6 @@
 //! The packet socket of one access interface, registered with the event loop.
 
-use server_link::{EthernetAddress, PacketSocket, Wanted};
+use server_link::{ChangedInterfaces, EthernetAddress, PacketSocket, Wanted};
 use std::io;
 use std::time::Duration;
 use tokio::io::Interest;
@@ -30,14 +30,9 @@ impl AccessSocket {
         self.socket.as_ref().ok_or_else(|| io::ErrorKind::NotConnected.into())
     }
 
-    /// See [`PacketSocket::serves`].
-    pub(crate) fn serves(&self, index: u32) -> bool {
-        self.socket().is_ok_and(|open| open.serves(index))
-    }
-
-    /// See [`PacketSocket::rejoin_groups`].
-    pub(crate) fn rejoin_groups(&self) -> io::Result<()> {
-        self.socket()?.rejoin_groups()
+    /// See [`PacketSocket::resume`].
+    pub(crate) fn resume(&self, index: u32, changed: &ChangedInterfaces) -> bool {
+        self.socket().is_ok_and(|open| open.resume(index, changed))
     }
 
     /// Waits for a packet. Returns false once the socket is retired.

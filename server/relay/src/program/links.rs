@@ -119,8 +119,7 @@ fn open_or_close<F: Relaying>(
         return Ok(());
     };
     if let Some(open) = before
-        && open.socket.serves(index)
-        && (!changed.contains(index) || open.socket.rejoin_groups().is_ok())
+        && open.socket.resume(index, changed)
     {
         sockets.set(interface, Some(OpenSocket { source, ..open }));
         return Ok(());
