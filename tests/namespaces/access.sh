@@ -23,8 +23,11 @@ export NETWORK_MORE=$WORK/network_more.toml PERMITTED='"10.16.0.1/32", "192.0.2.
 echo 'active = { enabled = true }' >"$NETWORK_MORE"
 server fresh
 server stop
-sed -i -e 's/^listen = .*:547.*/listen = ["[::]:547"]/' -e 's/^listen_tcp = ./&"[::1]:547", /' "$STATE/server1/member.toml"
+sed -i -e 's/^listen = .*:547.*/listen = ["[::]:547"]\ninterfaces = ["direct0"]/' \
+  -e 's/^listen_tcp = ./&"[::1]:547", /' "$STATE/server1/member.toml"
 tls_section server client_ca >>"$STATE/server1/member.toml"
+number_direct="address add 2001:db8:98::1/64 dev direct0 nodad"
+printf '%s\n' "link add direct0 up type veth peer name spare" "link set spare up" "$number_direct" | inside server1 ip -batch -
 server start
 
 add_lines 1 2
@@ -33,14 +36,16 @@ check "two lines get leases" lease_lines 2
 check "the list says that it leaves out IPv6" says "only IPv4 is listed" list
 
 # proves [Z-20]
-is_repaired() {
-  has_entries route 1 dev s1 && has_entries neighbour 1 dev s1 && inside relay ip maddress show dev s1 | grep -w ff02::1:2
+has_joined() { inside "$1" ip maddress show dev "$2" | grep -w ff02::1:2; } # PLACE INTERFACE
+is_repaired() { has_entries route 1 dev s1 && has_entries neighbour 1 dev s1 && has_joined relay s1; }
+# The process is paused, so it sees only the final state of the interface.
+while_paused() { # PID PLACE IP-COMMAND...
+  kill -STOP "$1"
+  printf '%s\n' "${@:3}" | inside "$2" ip -batch -
+  kill -CONT "$1"
 }
-# The relay agent is paused, so it sees only the final state of the interface.
 survives() { # TEXT IP-COMMAND...
-  kill -STOP "$(cat "$STATE/relay.pid")"
-  printf '%s\n' "${@:2}" | inside relay ip -batch -
-  kill -CONT "$(cat "$STATE/relay.pid")"
+  while_paused "$(cat "$STATE/relay.pid")" relay "${@:2}"
   check "routes, neighbours and groups return after $1" within 10 is_repaired
 }
 table_handles() { inside relay nft -a list ruleset | grep ^table; }
@@ -90,10 +95,27 @@ sed -n '/^## Run on the DHCP server/,/^```$/p' ../../docs/reference/relay.md |
 grep -v source_port "$WORK/local.toml" >"$WORK/conflict.toml"
 check "on the server's machine, the error suggests a source port" \
   grep "port 547 .* set source_port = 1547" <(inside server1 timeout 60 "$RELAY_BIN" run "$WORK/conflict.toml" 2>&1)
-ip netns exec "$LAB-server1" "$RELAY_BIN" run "$WORK/local.toml" 2>"$STATE/local.out" &
-agent=$!
+start_local() {
+  ip netns exec "$LAB-server1" "$RELAY_BIN" run "$WORK/local.toml" 2>"$STATE/local.out" &
+  agent=$!
+}
+stop_local() { kill "$agent" && wait "$agent"; }
+is_routed() { inside server1 ip -6 route show proto 67 | grep "$prefix via fe80::2 dev lan0"; }
+start_local
 read -r _ prefix < <(inside client2 python3 lines.py 6 eth0)
-check "with it, a prefix gets its route" grep "$prefix via fe80::2 dev lan0" <(inside server1 ip -6 route show proto 67)
+check "with it, a prefix gets its route" is_routed
 check "and bulk leasequery works" within 10 grep table6_recovered "$STATE/local.out"
-kill $agent
-wait $agent
+stop_local
+
+# proves [Z-19]
+cp "$STATE/relay/relay-id" "$STATE/local/relay-id"
+rm "$STATE/local/subscribers6"
+inside server1 ip -6 route flush proto 67
+start_local
+check "a restart recovers a prefix that another agent on the link relayed" within 10 is_routed
+stop_local
+
+# proves [V-02]
+check "the server joins ff02::1:2 on a direct interface" within 10 has_joined server1 direct0
+while_paused "$(awk '{ print $2 }' "$STATE/pids")" server1 "link set direct0 mtu "{1200,1500} "$number_direct"
+check "and again after an MTU below the minimum of IPv6" within 10 has_joined server1 direct0
