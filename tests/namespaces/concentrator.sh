@@ -138,23 +138,33 @@ subscribers() {
     --linger "$(deadline 20)s" --acks "$WORK/$1" "${@:2}" >"$WORK/$1.json" &&
     jq -e '.unfinished == 0 and .duplicates == 0' "$WORK/$1.json"
 }
+# traffic COMMAND AFTER ACKS...: all hosts send packets, from 1 s before the command until AFTER it
+traffic() {
+  local acks=() each
+  for each in "${@:3}"; do acks+=(--acks "$WORK/$each"); done
+  "$LOAD_BIN" traffic "${acks[@]}" --from "$LAB-client3" --gateway "$gateway" \
+    --receiver "$LAB-load" --to 192.0.2.21:9999 --free 10.31.255.1 --after "$2" --then "$1" >"$WORK/traffic.json"
+}
+only_subscribers_passed() {
+  jq -e '.kinds | all(.passing_at_end == if .kind == "subscriber" then .senders else 0 end)' "$WORK/traffic.json"
+}
+only_subscribers_pass() { traffic true 1s "$@" && only_subscribers_passed; } # ACKS...
+# On an overloaded machine, the recovery can outlast the measurement.
+recovers() { # ACKS...
+  only_subscribers_passed || { [ -z "${LEASEHOLD_DEADLINES:-}" ] && within 5 only_subscribers_pass "$@"; }
+}
 # replaced NAME ACKS...: packets of all subscribers while the concentrator is replaced
 replaced() {
-  local name=$1 acks=() file=$WORK/traffic.json
-  for each in "${@:2}"; do acks+=(--acks "$WORK/$each"); done
-  "$LOAD_BIN" traffic "${acks[@]}" --from "$LAB-client3" --gateway "$gateway" \
-    --receiver "$LAB-load" --to 192.0.2.21:9999 --free 10.31.255.1 --after $AFTER \
-    --then './relay.sh kill && ./relay.sh forget && ./relay.sh start' >"$file"
-  jq -r '.kinds[] | "      \(.kind): \(.passing_at_end) of \(.senders) pass at the end; last lost " +
-    "after \(.last_lost_ms | round) ms, last passed after \(.last_passed_ms // 0 | round) ms"' "$file"
-  check "$name: every subscriber passed before, and no other sender" jq -e \
-    '.kinds | all(if .kind == "subscriber" then .all_passed_before == .senders
-      else .any_passed_before == 0 end)' "$file"
-  check "$name: every subscriber passes after it" jq -e \
-    '.kinds[] | select(.kind == "subscriber") | .passing_at_end == .senders' "$file"
-  check "$name: no other sender does" jq -e \
-    '.kinds | all(.kind == "subscriber" or .passing_at_end == 0)' "$file"
+  local name=$1 file=$WORK/traffic.json
+  check "$name: every subscriber passes before" within 5 only_subscribers_pass "${@:2}"
+  traffic './relay.sh kill && ./relay.sh forget && ./relay.sh start' $AFTER "${@:2}"
+  jq -r '.kinds[] | "      \(.kind): \(.any_passed_before) of \(.senders) pass before, \(.passing_at_end) at the end; " +
+    "last lost after \(.last_lost_ms | round) ms, last passed after \(.last_passed_ms // 0 | round) ms"' "$file"
+  check "$name: no other sender does" jq -e '.kinds | all(.kind == "subscriber" or .any_passed_before == 0)' "$file"
+  check "$name: every subscriber passes after it, and no other sender" recovers "${@:2}"
   [[ $DRIVER != isc && -n ${LEASEHOLD_DEADLINES:-} ]] || return 0
+  check "$name: no packet was lost before" jq -e \
+    '.kinds[] | select(.kind == "subscriber") | .all_passed_before == .senders' "$file"
   check "$name: both within 2 s" jq -e '.kinds | all(if .kind == "subscriber"
     then .last_lost_ms <= 2000 else (.last_passed_ms // 0) <= 2000 end)' "$file"
 }
@@ -211,7 +221,12 @@ for number in 1 2; do
     add rule ip cut in ip saddr 192.0.2.$((3 - number)) drop"
 done
 for number in 1 2; do check "server$number is isolated" within 10 isolated server$number; done
-check "500 subscribers of a cut pair release their addresses" \
-  subscribers released --work release --leases "$WORK/acks" --count 500
+released_at() { server admin "$1" lease list --state released --output json | jq -r '.[].ip'; }
+# A DHCPRELEASE has no reply, and an overloaded server may drop it. Each call picks the same leases.
+release_500() {
+  subscribers released --work release --leases "$WORK/acks" --count 500 &&
+    [ "$(grep -cFwf <(released_at server1 && released_at server2) "$WORK/released")" = 500 ]
+}
+check "500 subscribers of a cut pair release their addresses" within 10 release_500
 check "500 others get leases" subscribers new --first-client 20000 --count 500
 replaced "a cut pair" acks released new
