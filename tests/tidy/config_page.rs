@@ -25,7 +25,8 @@ fn keys_in(source: &str) -> BTreeSet<String> {
         let Some((key, _)) = code[quote + 1..].split_once('"') else { continue };
         let plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || "_-".contains(c);
         let is_key = key.starts_with(|c: char| c.is_ascii_lowercase()) && key.chars().all(plain);
-        let takes_no_key = ["", "fail", "Err", "Ok", "Some", "strip_prefix", "contains"];
+        let takes_no_key =
+            ["", "fail", "Err", "Ok", "Some", "strip_prefix", "contains", "warn_if_in_pool"];
         if is_key && !takes_no_key.contains(&callee) {
             keys.insert(key.to_owned());
         }
