@@ -69,7 +69,7 @@ struct Case {
     /// Lines of the subnet.
     wrong: &'static str,
     right: &'static str,
-    /// So many clients of the same line and hardware address come before.
+    /// So many clients of the same line or hardware address come before.
     before: u8,
     /// The kind of problem, unless the operator has configured the refusal.
     kind: Option<&'static str>,
@@ -161,10 +161,14 @@ fn the_advised_change_of_the_configuration_serves_the_client() -> Result<()> {
             let text = text.replace("POOL", "pools = ['198.18.N.10-198.18.N.39']");
             cluster.apply(&text.replace('N', &number.to_string()))
         };
-        let client = |id: u8| Client {
-            mac: [2, 0x5c, 0, 0, 0, number],
-            client_id: Some(vec![0, number, id]),
-            relay_agent: Some(vec![1, 1, number, 2, 1, number]),
+        // [AV-Q13] Clients that shared both would be one device, which takes over its own lease.
+        let client = |id: u8| {
+            let (mac, line) = if reason == "hardware_limit" { (0, id) } else { (id, 0) };
+            Client {
+                mac: [2, 0x5c, 0, 0, mac, number],
+                client_id: Some(vec![0, number, id]),
+                relay_agent: Some(vec![1, 1, line, 2, 1, number]),
+            }
         };
         apply(wrong, reason != "no_subnet").context(reason)?;
         (0..before).try_for_each(|id| client(id).obtain(&relay).map(drop)).context(reason)?;
