@@ -80,7 +80,7 @@ server admin server1 cluster token | server admin server2 cluster join --peer 19
 server admin server1 config apply "$NETWORK"
 server ready
 says() { server admin server1 status >"$WORK/status" && grep "$1" "$WORK/status"; }
-check "status names a link without a global address" within 10 says 'eth1 .*global IPv6 address'
+check "status names a link without a global address" within 10 says 'global IPv6 address.* eth1'
 for number in 1 2; do inside "server$number" ip addr add "2001:db8:3::$number/64" dev eth1; done
 check "the link is served as soon as it has one" within 10 says '^All clients are served\.'
 

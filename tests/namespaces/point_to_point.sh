@@ -21,7 +21,7 @@ start() { # NUMBER INTERFACES
   cat >"$STATE/$1.toml" <<TOML
 member = { id = $1, name = "server$1", data_dir = "$STATE/$1" }
 peer.listen = "192.0.2.$1:6747"
-dhcp = { listen = ["192.0.2.$1:67"], interfaces = ["eth0", $2] }
+dhcp = { server_id = "192.0.2.$1", listen = ["192.0.2.$1:67"], interfaces = ["eth0", $2] }
 dhcp6.interfaces = ["ppp*", $2]
 TOML
   at "$1" serve --config "$STATE/$1.toml" >"$WORK/server$1.out" 2>&1 &
