@@ -48,6 +48,25 @@ fn docsis_options_and_the_remote_id_supply_a_mac_address_only_if_configured() {
     }
 }
 
+#[test]
+fn devices_that_share_the_mac_address_of_a_modem_do_not_share_its_reservation() {
+    let of_cmts = (MacSource::DocsisCmts, 17, &[0, 0, 0x11, 0x8b, 4, 2, 0, 6][..]);
+    for (source, code, header) in [of_cmts, (MacSource::RemoteId, 37, &[0, 0, 0, 9])] {
+        let mut fixture = with_rules(|it| it.mac_from.push(source)).upgraded();
+        let reserved = vec![lease("2001:db8:800::/48")];
+        fixture.put(Host {
+            ipv6: Some(Box::new(Host6 { prefixes: reserved.clone().into(), ..Host6::default() })),
+            ..Host::new("modem", [ReservationKey::Hardware(hardware(7))])
+        });
+        let value = [header, hardware(7).octets()].concat();
+        let [first, second] = [1, 2].map(|number| router(number).relayed_with(code, &value));
+        assert_eq!(fixture.obtain(&first), reserved);
+        assert_ne!(fixture.obtain(&second)[0], reserved[0]);
+        assert_eq!(fixture.reply(&second.then(Type::RENEW, &reserved)).revoked(), reserved);
+        assert_eq!(fixture.reply(&first.then(Type::RENEW, &reserved)).leases(), reserved);
+    }
+}
+
 // proves [V-05]
 #[test]
 fn only_a_new_cluster_gets_a_link_layer_duid() {
