@@ -111,7 +111,7 @@ impl<'a, W: Wire> Stack<'a, W> {
 
     fn tick(&mut self, now_ms: u32) -> Result<()> {
         while self.receive(now_ms) == BATCH {}
-        for number in self.clients.wheel.advance() {
+        for number in self.clients.due(now_ms) {
             if let Some((client, offer)) = self.clients.wake(number, now_ms) {
                 self.socket.queue(self.servers, |out| self.wire.write(client, offer, out));
             }

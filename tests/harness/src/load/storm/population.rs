@@ -13,7 +13,7 @@ pub(super) struct Population {
     random: Random,
     granted: Leases,
     counts: Second,
-    pub(super) wheel: Wheel,
+    wheel: Wheel,
     /// When each client was bound.
     pub(super) bound_ms: Vec<Option<u32>>,
     pub(super) unbound: usize,
@@ -37,6 +37,14 @@ impl Population {
             bound_ms: vec![None; starts_ms.len()],
             unbound: starts_ms.len(),
         }
+    }
+
+    /// Returns the clients whose timers fire in the next tick. Reading them in one short loop
+    /// overlaps their cache misses, which leaves more CPU time to the servers.
+    pub(super) fn due(&mut self, now_ms: u32) -> Vec<u32> {
+        let mut numbers = self.wheel.advance();
+        numbers.retain(|number| self.clients[*number as usize].0.due_ms <= now_ms);
+        numbers
     }
 
     /// Handles a timer. Returns the client and its offer if it sends a message.
