@@ -29,6 +29,8 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 
 /// Sub-option Agent Remote ID (RFC 3046 §3.2).
 const AGENT_REMOTE_ID: u8 = 2;
+/// Sub-option Relay-ID (RFC 6925).
+const RELAY_ID: u8 = 12;
 /// The most records of former holdings that one address keeps. Otherwise a client that changes its
 /// line with each message would fill the disk.
 const FORMER_HOLDINGS_MAX: u8 = 8;
@@ -117,6 +119,7 @@ pub(crate) enum Key<'a> {
     Client(&'a ClientKey),
     Hardware(&'a HardwareAddress),
     RemoteId(&'a [u8]),
+    RelayId(&'a [u8]),
     Duid(&'a [u8]),
 }
 
@@ -129,6 +132,7 @@ impl Key<'_> {
             Key::RemoteId(remote_id) => {
                 binding.relay_sub_option(AGENT_REMOTE_ID) == Some(*remote_id)
             }
+            Key::RelayId(relay_id) => binding.relay_sub_option(RELAY_ID) == Some(*relay_id),
         }
     }
 
@@ -138,6 +142,7 @@ impl Key<'_> {
         always
             .into_iter()
             .chain(remote_id)
+            .chain(binding.relay_sub_option(RELAY_ID).map(Key::RelayId))
             .chain(binding.ipv6().map(|lease| Key::Duid(lease.duid())))
     }
 }
@@ -222,9 +227,11 @@ impl Journal {
             self.count(counted, -1);
         }
         self.count(&binding, 1);
-        for key in
-            Key::of(&binding).filter(|key| !committed.is_some_and(|known| key.matches(known)))
-        {
+        // A Relay-ID is always indexed, because another server may commit a different one later.
+        let needs_index = |key: &Key<'_>| {
+            matches!(key, Key::RelayId(_)) || !committed.is_some_and(|known| key.matches(known))
+        };
+        for key in Key::of(&binding).filter(needs_index) {
             self.by_key.insert((hash_of(key), address));
         }
         let former_holdings = before.as_ref().map_or(0, |before| before.former_holdings);
@@ -317,10 +324,14 @@ impl Journal {
     }
 
     /// Addresses of records that have this key, if the applied state does not find them by it,
-    /// ascending. Equal hashes may add other addresses.
-    pub(crate) fn addresses_by(&self, key: Key<'_>) -> impl Iterator<Item = LeaseKey> + '_ {
+    /// ascending from `first`. Equal hashes may add other addresses.
+    pub(crate) fn addresses_by(
+        &self,
+        key: Key<'_>,
+        first: LeaseKey,
+    ) -> impl Iterator<Item = LeaseKey> + use<'_> {
         let hash = hash_of(key);
-        let all = (hash, LeaseKey::FIRST)..=(hash, LeaseKey::LAST);
+        let all = (hash, first)..=(hash, LeaseKey::LAST);
         self.by_key.range(all).map(|(_, address)| *address)
     }
 
@@ -339,9 +350,9 @@ impl Journal {
         self.records.range(first..).map(|(address, _)| *address)
     }
 
-    /// Addresses that have a record, but no committed binding, ascending.
-    pub(crate) fn new_addresses(&self) -> impl Iterator<Item = LeaseKey> + '_ {
-        let new = self.records.iter().filter(|(_, kept)| kept.binding.changed_index == 0);
+    /// Addresses from `first` on that have a record, but no committed binding, ascending.
+    pub(crate) fn new_addresses(&self, first: LeaseKey) -> impl Iterator<Item = LeaseKey> + '_ {
+        let new = self.records.range(first..).filter(|(_, kept)| kept.binding.changed_index == 0);
         new.map(|(address, _)| *address)
     }
 

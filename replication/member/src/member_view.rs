@@ -47,15 +47,19 @@ impl<'a, V: LedgerView> MemberView<'a, V> {
         self.journal.iter().flat_map(move |journal| journal.journaled_from(first))
     }
 
-    /// Journal records that the indexes of the applied state may not find, ascending by address:
-    /// the address has no committed binding, or one of another client or line [AV-I6].
-    pub fn new_records(&self) -> impl Iterator<Item = &Binding> + '_ {
-        self.journaled_from(LeaseKey::FIRST).filter(|new| {
-            self.applied.binding(new.address).is_none_or(|old| {
-                (&old.client, old.hardware) != (&new.client, new.hardware)
-                    || BindingKey::remembered_of(new).any(|key| !key.matches(old))
-            })
-        })
+    /// Copies the journal records with this key that the indexes of the applied state may not find
+    /// [AV-I6]. Without a key, it copies all such IPv4 records.
+    ///
+    /// One call examines at most `limit` records, in ascending order from `first`. It returns the
+    /// address at which to continue.
+    pub fn copy_new_records(
+        &self,
+        key: Option<&BindingKey>,
+        first: LeaseKey,
+        limit: usize,
+        copies: &mut Vec<Binding>,
+    ) -> Option<LeaseKey> {
+        self.journal.as_ref()?.copy_new_records(key, first, limit, copies)
     }
 }
 

@@ -6,8 +6,8 @@ use replication_ledger::{Binding, BindingKey, LeaseKey, PastUnreadable, PastView
 /// An earlier state of the ledger, with the records that only the journal has. So a requestor that
 /// asks for all bindings of a client also gets those that were promised in isolation (AV-I6).
 ///
-/// The journal only adds addresses to search results. If an address has a committed binding, that
-/// binding is returned here, because the present view already shows the newer record.
+/// If an address is in both, the later transaction counts. That matters when the journal is merged
+/// during an answer: the committed binding may still be that of the address's former client.
 #[derive(Debug)]
 pub struct PastWithJournal<P> {
     past: P,
@@ -17,8 +17,7 @@ pub struct PastWithJournal<P> {
 
 impl<P: PastView> PastWithJournal<P> {
     /// `journaled` has at most one record for each address, as
-    /// [`MemberView::new_records`](crate::MemberView::new_records) returns them. It is empty if the
-    /// journal is.
+    /// [`MemberView::copy_new_records`](crate::MemberView::copy_new_records) copies them.
     pub fn new(past: P, mut journaled: Vec<Binding>) -> PastWithJournal<P> {
         journaled.sort_by_key(|binding| binding.address);
         PastWithJournal { past, journaled }
@@ -37,7 +36,7 @@ impl<P: PastView> PastView for PastWithJournal<P> {
 
     fn binding(&self, address: LeaseKey) -> Result<Option<Binding>, PastUnreadable> {
         let committed = self.past.binding(address)?;
-        Ok(committed.or_else(|| self.journaled(address).cloned()))
+        Ok(committed.into_iter().chain(self.journaled(address).cloned()).max_by_key(|it| it.cltt))
     }
 
     fn addresses(
@@ -47,9 +46,9 @@ impl<P: PastView> PastView for PastWithJournal<P> {
         limit: usize,
     ) -> Result<Vec<LeaseKey>, PastUnreadable> {
         let mut addresses = self.past.addresses(key, after, limit)?;
-        let matching = self.journaled.iter().filter(|binding| key.matches(binding));
-        let matching = matching.map(|binding| binding.address);
-        addresses.extend(matching.filter(|address| Some(*address) > after).take(limit));
+        let start = self.journaled.partition_point(|binding| Some(binding.address) <= after);
+        let matching = self.journaled.iter().skip(start).filter(|binding| key.matches(binding));
+        addresses.extend(matching.map(|binding| binding.address).take(limit));
         // The first `limit` addresses of the union are among the first `limit` of both lists.
         addresses.sort_unstable();
         addresses.dedup();
@@ -133,11 +132,14 @@ mod tests {
     }
 
     #[test]
-    fn a_committed_record_stands_and_what_was_never_committed_is_the_journals() {
+    fn the_later_transaction_counts() {
         let table = committed();
-        let renewed = Binding { cltt: Timestamp(9_000), ..record(3, 6) };
-        let past = PastWithJournal::new(table.past(), vec![record(20, 5), renewed]);
-        assert_eq!(past.binding(ip(3)), Ok(table.binding(ip(3)).cloned()));
+        let cltt = contract::sample().cltt;
+        let newer = Binding { cltt: cltt.plus_millis(1), ..record(3, 6) };
+        let older = Binding { cltt: cltt.plus_millis(-1), ..record(5, 6) };
+        let past = PastWithJournal::new(table.past(), vec![record(20, 5), newer.clone(), older]);
+        assert_eq!(past.binding(ip(3)), Ok(Some(newer)));
+        assert_eq!(past.binding(ip(5)), Ok(table.binding(ip(5)).cloned()));
         assert_eq!(past.binding(ip(20)), Ok(Some(record(20, 5))));
         assert_eq!(past.binding(ip(21)), Ok(None));
         let known = [4, 5, 6, 7].map(|value| past.knows(&remote_id(value)));

@@ -14,7 +14,7 @@ use crate::secrets::ClusterKey;
 use openraft::{AsyncRuntime, Instant};
 use parking_lot::RwLock;
 use replication_ledger::{
-    Binding, Command, LeaseKey, LedgerView, LogTime, MemberId, Outcome, PastUnreadable, Role,
+    BindingKey, Command, LeaseKey, LedgerView, LogTime, MemberId, Outcome, PastUnreadable, Role,
     Timestamp,
 };
 use replication_member::{
@@ -160,14 +160,23 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
     }
 
     /// Returns the ledger of this moment, to be read later while new entries are applied. It waits
-    /// for the disk, so call it only where blocking is allowed.
+    /// for the disk, so call it only where blocking is allowed. Of the journal, it includes the
+    /// records with `key`, or the IPv4 records if there is no key.
     ///
     /// # Errors
     /// If the disk failed.
-    pub fn past(&self) -> Result<PastWithJournal<S::Past>, PastUnreadable> {
-        // A record that is merged between the two lines is in both. In the other order it would be
-        // in neither.
-        let journaled: Vec<Binding> = self.with_view(|view| view.new_records().cloned().collect());
+    pub fn past(
+        &self,
+        key: Option<&BindingKey>,
+    ) -> Result<PastWithJournal<S::Past>, PastUnreadable> {
+        /// Clients wait while a portion is copied.
+        const PORTION_LEN: usize = 128;
+        // The journal is read first, so a record that is merged meanwhile is in the snapshot.
+        let (mut journaled, mut next) = (Vec::new(), Some(LeaseKey::FIRST));
+        while let Some(first) = next {
+            next =
+                self.with_view(|it| it.copy_new_records(key, first, PORTION_LEN, &mut journaled));
+        }
         let past = self.context.ledger.past().map_err(PastUnreadable::from)?;
         Ok(PastWithJournal::new(past, journaled))
     }

@@ -1,8 +1,8 @@
 //! The traits through which the packet path and leasequery over TCP use this member.
 
 use replication_ledger::{
-    Command, Globals, LeasequerySecret, LedgerView, MemberId, Octets, PastUnreadable, PastView,
-    Timestamp, VpnAddress,
+    BindingKey, Command, Globals, LeasequerySecret, LedgerView, MemberId, Octets, PastUnreadable,
+    PastView, Timestamp, VpnAddress,
 };
 use replication_member::{
     GatedOutcome, MemberView, Mode, Observation, PastWithJournal, RepeatFacts,
@@ -84,11 +84,12 @@ pub trait LeasequeryBackend: LeaseBackend {
     /// A snapshot of the ledger.
     type Past: PastView;
 
-    /// Takes a snapshot of the ledger. Blocks while the ledger is written to disk.
+    /// Takes a snapshot for a query by `key`, or for all IPv4 addresses.
+    /// Blocks while the ledger is written to disk.
     ///
     /// # Errors
     /// The store cannot be read.
-    fn past(&self) -> Result<Self::Past, PastUnreadable>;
+    fn past(&self, key: Option<&BindingKey>) -> Result<Self::Past, PastUnreadable>;
 
     /// Calls `listener` after each applied entry, on the thread that applies it. So it must not
     /// block.
@@ -159,8 +160,8 @@ impl<S: StateMachineStore> LeaseBackend for MemberHandle<TokioRuntime, S> {
 impl<S: StateMachineStore> LeasequeryBackend for MemberHandle<TokioRuntime, S> {
     type Past = PastWithJournal<S::Past>;
 
-    fn past(&self) -> Result<Self::Past, PastUnreadable> {
-        MemberHandle::past(self)
+    fn past(&self, key: Option<&BindingKey>) -> Result<Self::Past, PastUnreadable> {
+        MemberHandle::past(self, key)
     }
 
     fn on_applied(&self, listener: ChangeListener) {
@@ -228,8 +229,8 @@ impl<P: LeaseBackend> LeaseBackend for Arc<P> {
 impl<A: LeasequeryBackend> LeasequeryBackend for Arc<A> {
     type Past = A::Past;
 
-    fn past(&self) -> Result<Self::Past, PastUnreadable> {
-        self.as_ref().past()
+    fn past(&self, key: Option<&BindingKey>) -> Result<Self::Past, PastUnreadable> {
+        self.as_ref().past(key)
     }
 
     fn on_applied(&self, listener: ChangeListener) {

@@ -2,9 +2,9 @@ use super::*;
 use crate::journal::plan_merges;
 use crate::member_view::MemberView;
 use replication_ledger::{
-    Batch, ClassNumber, Command, Details, HardwareAddress, LedgerTable, Line, LogTime, Merge,
-    Outcome, Prefix, Proposal, ReferenceTable, Reservation, ReservationKey, Role, RunningTime,
-    Settings, Subnet, Timestamp, Vpn, VpnNumber, apply,
+    Batch, BindingKey, ClassNumber, Command, Details, HardwareAddress, LedgerTable, Line, LogTime,
+    Merge, Outcome, Prefix, Proposal, ReferenceTable, Reservation, ReservationKey, Role,
+    RunningTime, Settings, Subnet, Timestamp, Vpn, VpnNumber, apply,
 };
 
 const A: MemberId = MemberId(1);
@@ -484,4 +484,37 @@ fn the_records_of_some_former_lines_stay() {
     };
     let replaced: Vec<u8> = (1..=11).filter(|line| replaces_another(*line)).collect();
     assert_eq!(replaced, [10, 11]);
+}
+
+// proves [AV-I6]
+#[test]
+fn a_bulk_query_examines_only_the_journal_records_of_its_key() {
+    let mut member = IsolatedMember::new(&[], Vec::new());
+    let behind =
+        |relay, bind| Bind { details: Details::relayed(vec![12, 1, relay].into()), ..bind };
+    let identified = Bind { client: ClientKey::from_identifier(b"four"), ..bind(4, 4) };
+    for bind in [behind(7, bind(1, 1)), bind(3, 3), behind(7, identified), bind(5, 5)] {
+        member.promise(&bind, 10);
+    }
+    let octets = |octets: &[u8]| octets.into();
+    for (key, examined, expected) in [
+        (Some(BindingKey::RelayId(octets(&[7]))), 2, &[1, 4][..]),
+        (Some(BindingKey::RemoteId(octets(&[3]))), 1, &[3]),
+        (Some(BindingKey::Hardware(hardware(3))), 1, &[3]),
+        (Some(BindingKey::ClientIdentifier(octets(b"four"))), 1, &[4]),
+        // The snapshot finds the renewed lease .5.
+        (None, 4, &[1, 3, 4]),
+    ] {
+        let mut copies = Vec::new();
+        let portions = std::iter::successors(Some(LeaseKey::FIRST), |first| {
+            member.view().copy_new_records(key.as_ref(), *first, 1, &mut copies)
+        });
+        assert_eq!(portions.count(), examined, "{key:?}");
+        assert!(copies.iter().map(|it| it.address).eq(expected.iter().copied().map(ip)), "{key:?}");
+    }
+    let after = |last| {
+        let view = member.view();
+        view.bindings_changed_after((0, ip(last))).next().map(|it| it.address)
+    };
+    assert_eq!([2, 3, 4].map(after), [3, 4, 1].map(|last| Some(ip(last))));
 }

@@ -4,9 +4,9 @@
 use super::Isolated;
 use crate::journal::{Journal, Key};
 use replication_ledger::{
-    Binding, BindingState, Claim, ClassNumber, ClientKey, Globals, HardwareAddress, HostTable,
-    KeyRange, LeaseKey, LedgerView, Line, LineCounts, MemberId, NameTable, Ownership, Prefix6,
-    Reserved, Timestamp, VpnNumber,
+    Binding, BindingKey, BindingState, Claim, ClassNumber, ClientKey, Globals, HardwareAddress,
+    HostTable, KeyRange, LeaseKey, LedgerView, Line, LineCounts, MemberId, NameTable, Ownership,
+    Prefix6, Reserved, Timestamp, VpnNumber,
 };
 use std::net::Ipv6Addr;
 
@@ -38,9 +38,40 @@ impl<'a, V: LedgerView> JournalView<'a, V> {
         self.journal.addresses_from(first).filter_map(|address| self.journaled(address))
     }
 
-    /// Journal records of addresses that have no committed binding, ascending by address.
-    pub(crate) fn new_records(&self) -> impl Iterator<Item = &Binding> + '_ {
-        self.journal.new_addresses().filter_map(|address| self.journaled(address))
+    /// See [`MemberView::copy_new_records`](crate::MemberView::copy_new_records).
+    pub(crate) fn copy_new_records(
+        &self,
+        key: Option<&BindingKey>,
+        first: LeaseKey,
+        limit: usize,
+        copies: &mut Vec<Binding>,
+    ) -> Option<LeaseKey> {
+        let addresses: &mut dyn Iterator<Item = LeaseKey> = match key {
+            Some(key) => &mut self.indexed(key, first),
+            None => &mut self.journal.addresses_from(first),
+        };
+        let records = addresses.take(limit).filter_map(|address| self.journaled(address));
+        let wanted = records.filter(|it| key.map_or(it.is_ipv4(), |key| key.matches(it)));
+        copies.extend(wanted.filter(|it| self.has_new_keys(it)).cloned());
+        addresses.next()
+    }
+
+    fn indexed(&self, key: &BindingKey, first: LeaseKey) -> impl Iterator<Item = LeaseKey> {
+        let key = match key {
+            BindingKey::Hardware(hardware) => Key::Hardware(hardware),
+            BindingKey::ClientIdentifier(id) => Key::Client(&ClientKey::from_identifier(id)),
+            BindingKey::RemoteId(id) => Key::RemoteId(id),
+            BindingKey::RelayId(id) => Key::RelayId(id),
+        };
+        self.journal.addresses_by(key, first)
+    }
+
+    /// True if the address has no committed binding, or one of another client or line.
+    fn has_new_keys(&self, record: &Binding) -> bool {
+        self.applied.binding(record.address).is_none_or(|old| {
+            (&old.client, old.hardware) != (&record.client, record.hardware)
+                || BindingKey::remembered_of(record).any(|key| !key.matches(old))
+        })
     }
 
     /// Bindings that have this key now: first those that only the journal has, then the applied
@@ -54,7 +85,7 @@ impl<'a, V: LedgerView> JournalView<'a, V> {
             Some(journaled) => Some(journaled).filter(|journaled| key.matches(journaled)),
             None => Some(binding),
         });
-        let new = self.journal.addresses_by(key).filter_map(move |address| {
+        let new = self.journal.addresses_by(key, LeaseKey::FIRST).filter_map(move |address| {
             let found_already = self.applied.binding(address).is_some_and(|b| key.matches(b));
             let journaled = self.journaled(address).filter(|journaled| key.matches(journaled));
             journaled.filter(|_| !found_already)
@@ -125,7 +156,9 @@ impl<V: LedgerView> LedgerView for JournalView<'_, V> {
     ) -> impl Iterator<Item = &Binding> + '_ {
         // A journal record has no log index of its own. It keeps the index of the binding that it
         // changed, or 0 if there was none.
-        let new = self.new_records().filter(move |b| (b.changed_index, b.address) > after);
+        let (index, last) = after;
+        let new = (index == 0).then(|| self.journal.new_addresses(last)).into_iter().flatten();
+        let new = new.filter(move |it| *it != last).filter_map(|address| self.journaled(address));
         let applied = self.applied.bindings_changed_after(after);
         new.chain(applied.map(|binding| self.journaled(binding.address).unwrap_or(binding)))
     }

@@ -354,7 +354,7 @@ async fn whoever_listens_hears_of_a_change_and_finds_it_in_the_present_only() {
     in_quorum(&member).await;
     configure(&member).await;
     let address = owned(&member, 1)[0];
-    let past = member.past().expect("the disk is fine");
+    let past = member.past(None).expect("the disk is fine");
     // The listener reads the ledger. That works only if no lock is held around the call.
     let (seen, looker) = (Arc::new(AtomicUsize::new(0)), member.clone());
     let count = Arc::clone(&seen);
@@ -369,7 +369,7 @@ async fn whoever_listens_hears_of_a_change_and_finds_it_in_the_present_only() {
     let present = member.view().binding(address).cloned().expect("bound");
     assert!(present.changed_index > past.index());
     assert_eq!(past.binding(address), Ok(None));
-    let now = member.past().expect("the disk is fine");
+    let now = member.past(None).expect("the disk is fine");
     assert!(present.changed_index <= now.index());
     assert_eq!(now.binding(address), Ok(Some(present)));
     member.stop().await.expect("stops");

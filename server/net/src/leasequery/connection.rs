@@ -12,7 +12,7 @@ use crate::limits::{
     LEASEQUERY_INPUT_LEN,
 };
 use crate::metrics::count_leasequeries;
-use replication_ledger::{LeasequeryDialect, LedgerView, PastUnreadable};
+use replication_ledger::{BindingKey, LeasequeryDialect, LedgerView, PastUnreadable};
 use server_rules::leasequery::{
     CallTime, CloseReason, Connected, LeasequeryConnection, LeasequerySource, Next, TlsOffer,
 };
@@ -112,8 +112,8 @@ impl<A: LeasequeryBackend> LeasequerySource for BackendSource<'_, A> {
         self.0.with_view(look)
     }
 
-    fn past(&self) -> Result<A::Past, PastUnreadable> {
-        self.0.past()
+    fn past(&self, key: Option<&BindingKey>) -> Result<A::Past, PastUnreadable> {
+        self.0.past(key)
     }
 }
 

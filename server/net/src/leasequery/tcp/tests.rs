@@ -119,7 +119,7 @@ impl LeaseBackend for Ledger {
 impl LeasequeryBackend for Ledger {
     type Past = Past;
 
-    fn past(&self) -> Result<Past, PastUnreadable> {
+    fn past(&self, _: Option<&BindingKey>) -> Result<Past, PastUnreadable> {
         Ok(Past { table: self.table.read().past(), _held: Arc::clone(&self.snapshots) })
     }
 

@@ -41,7 +41,7 @@ impl LeasequerySource for Ledger {
         look(&self.fixture.borrow().table)
     }
 
-    fn past(&self) -> Result<Copied, PastUnreadable> {
+    fn past(&self, _: Option<&BindingKey>) -> Result<Copied, PastUnreadable> {
         let copied = Copied { past: self.fixture.borrow().table.past(), lost: self.lost.clone() };
         copied.past()?;
         self.pasts.set(self.pasts.get() + 1);

@@ -1,6 +1,6 @@
 //! The ledger for leasequery connections: the present one, and snapshots from the time of a query.
 
-use replication_ledger::{LedgerView, PastUnreadable, PastView};
+use replication_ledger::{BindingKey, LedgerView, PastUnreadable, PastView};
 
 /// The ledger of this member.
 pub trait LeasequerySource {
@@ -13,10 +13,10 @@ pub trait LeasequerySource {
     /// quick. It reads some hundred bindings, and never the disk.
     fn with_view<R>(&self, look: impl for<'v> FnOnce(&Self::View<'v>) -> R) -> R;
 
-    /// Takes a snapshot of the ledger. The view in [`with_view`](Self::with_view) is at least as
-    /// new.
+    /// Takes a snapshot for a query by `key`, or for all IPv4 addresses. The view in
+    /// [`with_view`](Self::with_view) is at least as new.
     ///
     /// # Errors
     /// The store cannot be read.
-    fn past(&self) -> Result<Self::Past, PastUnreadable>;
+    fn past(&self, key: Option<&BindingKey>) -> Result<Self::Past, PastUnreadable>;
 }

@@ -99,10 +99,10 @@ impl<P: PastView> BulkQuery6<P> {
         let request = &self.stream.selection.request;
         if let Walk::Unbegun = self.walk {
             self.walk = match (&request.key, request.scope) {
-                (QueryKey::RelayId(id), _) => Walk::OfRelay(Cursor::of_key(
-                    source.past()?,
-                    BindingKey::RelayId(id[..].into()),
-                )),
+                (QueryKey::RelayId(id), _) => {
+                    let key = BindingKey::RelayId(id[..].into());
+                    Walk::OfRelay(Cursor::of_key(source.past(Some(&key))?, key))
+                }
                 (QueryKey::Duid(duid), _) => {
                     source.with_view(|view| Walk::over(view.bindings_of_duid(duid)))
                 }

@@ -136,11 +136,11 @@ impl<P: PastView> BulkQuery<P> {
         let reach = match &request.target {
             // The present ledger has no index by relay-id. Usually, a relay-id has many bindings.
             Target::Key(key @ BindingKey::RelayId(_)) => {
-                Reach::Walk(Cursor::of_key(source.past()?, key.clone()))
+                Reach::Walk(Cursor::of_key(source.past(Some(key))?, key.clone()))
             }
             Target::Address(_) | Target::Key(_) => Reach::Glance,
             Target::Everything => {
-                let past = source.past()?;
+                let past = source.past(None)?;
                 let ranges = source.with_view(|view| configured_ranges(view, me.id, request.scope));
                 // An address that was never leased did not change in any time window.
                 Reach::Walk(Cursor::of_ranges(past, ranges, !request.window.is_open()))
@@ -196,7 +196,7 @@ impl<P: PastView> BulkQuery<P> {
                 if !self.glance(source, now, out)
                     && let Target::Key(key) = &self.request.target
                 {
-                    self.reach = Reach::Walk(Cursor::of_key(source.past()?, key.clone()));
+                    self.reach = Reach::Walk(Cursor::of_key(source.past(Some(key))?, key.clone()));
                     return Ok(Turn::Going);
                 }
             }
