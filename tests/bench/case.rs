@@ -166,6 +166,12 @@ impl Case {
         self.is_real() && self.mode != "single"
     }
 
+    /// True if both are failover groups with the same kind of clients, and only `other` is Kea.
+    pub(crate) fn is_compared_with(&self, other: &Case) -> bool {
+        let are_alike = self.is_group() && other.is_group() && self.ias == other.ias;
+        are_alike && !self.is_kea() && other.is_kea()
+    }
+
     /// The same case with the program in `BASELINE_BIN`, if it is one of ours.
     pub(crate) fn baseline(&self) -> Option<Case> {
         let name = match self.name {

@@ -5,9 +5,11 @@
 
 use crate::report::thousands;
 
+pub(crate) const TITLE: &str = "Latency against offered load";
+
 const INK: &str = "#737d88";
 const COLORS: [&str; 9] =
-    ["#1a9fc9", "#3577e6", "#c28500", "#dd5a1c", "#bf62b8", "#14996b", "#8a6fe8", "#d9467a", INK];
+    ["#3577e6", "#dd5a1c", "#14996b", "#bf62b8", "#c28500", "#1a9fc9", "#8a6fe8", "#d9467a", INK];
 
 const PANELS: [&str; 2] = ["Time to a lease in ms, p50", "Time to a lease in ms, p99"];
 const PANEL_WIDTH: usize = 430;
@@ -47,7 +49,7 @@ pub(crate) fn svg(curves: &[Curve]) -> String {
     let mut out = format!(
         "<svg xmlns='http://www.w3.org/2000/svg' width='{width}' height='{height}' \
          viewBox='0 0 {width} {height}' role='img' font-family='sans-serif' font-size='14' \
-         fill='{INK}'>\n<title>Latency against offered load</title>\n"
+         fill='{INK}'>\n<title>{TITLE}</title>\n"
     );
     for (panel, title) in PANELS.into_iter().enumerate() {
         out += &format!("<g transform='translate({})'>\n{}", panel * PANEL_WIDTH, axes(title));
@@ -69,7 +71,7 @@ fn axes(title: &str) -> String {
     let ([left, right], [bottom, top]) = (X.pixels, Y.pixels);
     let (middle, mut grid) = (left.midpoint(right), String::new());
     let mut out = text(middle, top - 18.0, "middle", title);
-    out += &text(middle, bottom + 38.0, "middle", "New clients per second");
+    out += &text(middle, bottom + 38.0, "middle", "New clients offered per second");
     for rate in [300.0, 1_000.0, 3_000.0, 10_000.0, 30_000.0] {
         grid += &format!("M{} {top}V{bottom}", X.pixel(rate));
         out += &text(X.pixel(rate), bottom + 15.0, "middle", &thousands(rate));

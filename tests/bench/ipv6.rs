@@ -7,6 +7,7 @@ use anyhow::{Context, Result};
 
 use crate::case::{Case, KEA, KEA_PAIR, Lab, PAIR, SINGLE};
 use crate::measure::Measure;
+use crate::overview::Overview;
 use crate::report::{self, median, thousands};
 use crate::turns::Compared;
 
@@ -19,14 +20,14 @@ const KEA6: &str = "kea6-single";
 const KEA6_BOTH: &str = "kea6-single-both";
 pub(crate) const KEA6_PAIR: &str = "kea6-hot-standby";
 
-/// Each case of DHCPv6: its name, the case that it is made of, and what its clients ask for.
-const CASES: [(&str, &str, &str); 6] = [
-    (SINGLE6, SINGLE, "address"),
-    (PAIR6, PAIR, "address"),
-    (PAIR6_BOTH, PAIR, "both"),
-    (KEA6, KEA, "address"),
-    (KEA6_BOTH, KEA, "both"),
-    (KEA6_PAIR, KEA_PAIR, "address"),
+/// Each case of DHCPv6: its name and title, the case that it is made of, and what its clients ask for.
+const CASES: [[&str; 4]; 6] = [
+    [SINGLE6, "Leasehold, single", SINGLE, "address"],
+    [PAIR6, "Leasehold, pair", PAIR, "address"],
+    [PAIR6_BOTH, "Leasehold, pair, with prefix", PAIR, "both"],
+    [KEA6, "Kea, single", KEA, "address"],
+    [KEA6_BOTH, "Kea, single, with prefix", KEA, "both"],
+    [KEA6_PAIR, "Kea, hot standby", KEA_PAIR, "address"],
 ];
 
 const RATIOS: [[&str; 2]; 5] =
@@ -35,8 +36,34 @@ const RATIOS: [[&str; 2]; 5] =
 /// Returns the DHCPv6 forms of these cases, and our DHCPv4 pair.
 pub(crate) fn cases(chosen: &[Case]) -> Vec<Case> {
     let find = |name| chosen.iter().find(|case| case.name == name);
-    let ipv6 = CASES.into_iter().filter_map(|(name, of, ias)| Some(find(of)?.with_ipv6(name, ias)));
+    let ipv6 = CASES.into_iter().filter_map(|[name, title, of, ias]| {
+        let mut case = find(of)?.with_ipv6(name, ias);
+        case.title = title;
+        Some(case)
+    });
     find(PAIR).copied().into_iter().chain(ipv6).collect()
+}
+
+/// Writes the table for the page. `by_perfdhcp` has the results of [`perfdhcp`] by case.
+pub(crate) fn table(
+    out: &mut String,
+    overview: &Overview<'_>,
+    by_perfdhcp: &[(&str, f64)],
+    leases: u32,
+) {
+    let Overview { cases, compared, .. } = overview;
+    *out += "### DHCPv6\n\n";
+    report::head(out, cases, "");
+    overview.load_rows(out);
+    report::row(out, cases, "New clients, 64 in flight, relative to DHCPv4", |case| {
+        let rates = compared.paired_rates([case.name, PAIR], Measure::Dora64);
+        RATIOS.contains(&[case.name, PAIR]).then(|| report::ratios(rates))
+    });
+    report::row(out, cases, "Served when perfdhcp offers the first row's rate", |case| {
+        by_perfdhcp.iter().find(|(name, _)| *name == case.name).map(|(_, rate)| thousands(*rate))
+    });
+    overview.bindings_rows(out, leases);
+    *out += "\n";
 }
 
 /// Writes the table of ratios.
@@ -51,17 +78,13 @@ pub(crate) fn ratios(out: &mut String, compared: &Compared) {
     *out += "\n";
 }
 
-/// The head of the table of [`perfdhcp`].
-pub(crate) const PERFDHCP: &str = "### New clients per second by perfdhcp\n\n\
-    | server | offered: the rate with 64 in flight | served |\n|---|---:|---:|\n";
-
-/// Offers a fresh server the rate that our generator has found, and returns a row of the table.
+/// Offers a fresh server the rate that our generator has found, and returns the rate served.
 pub(crate) fn perfdhcp(
     lab: &Lab,
     case: &Case,
     compared: &Compared,
     duration: Duration,
-) -> Result<String> {
+) -> Result<f64> {
     let offered = median(compared.of(case.name, Measure::Dora64).map(|sample| sample.rate));
     let _running = lab.start(case)?;
     // perfdhcp has one destination, so the lab has an address that reaches both servers.
@@ -77,6 +100,5 @@ pub(crate) fn perfdhcp(
     let number = |name| text.rsplit_once(name)?.1.split_whitespace().next()?.parse::<f64>().ok();
     let served =
         number("Rate: ").filter(|rate| *rate > 0.0 && number("rejected leases: ") == Some(0.0));
-    let served = served.with_context(|| format!("{line}: {text}"))?;
-    Ok(format!("| {} | {} | {} |\n", case.name, thousands(offered), thousands(served)))
+    served.with_context(|| format!("{line}: {text}"))
 }

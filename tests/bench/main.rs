@@ -25,7 +25,9 @@ mod new_member;
 mod overload;
 mod overview;
 mod paced;
+mod page;
 mod parts;
+mod provenance;
 mod relaying;
 mod report;
 mod restarts;
@@ -37,9 +39,9 @@ mod turns;
 mod worst_day;
 
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use clap::Parser;
@@ -47,7 +49,7 @@ use clap::builder::PossibleValuesParser;
 use tests::load::parse_duration;
 
 use case::Lab;
-use overview::Page;
+use page::Page;
 use parts::{Bench, Part};
 use turns::Schedule;
 
@@ -59,12 +61,12 @@ use turns::Schedule;
 #[derive(Parser)]
 #[command(name = "leasehold-bench", version, args_override_self = true)]
 struct Options {
-    /// What to measure
-    #[arg(long, value_enum, value_delimiter = ',', default_value = "overview")]
+    /// What to measure [default: every part with a section in --page, or else overview]
+    #[arg(long, value_enum, value_delimiter = ',')]
     part: Vec<Part>,
 
-    /// Write the table of the overview into this page, between its two markers
-    #[arg(long, value_name = "FILE", conflicts_with = "servers")]
+    /// Rewrite each part's section in this page as soon as the part has succeeded
+    #[arg(long, value_name = "FILE")]
     page: Option<PathBuf>,
 
     /// Measure these servers instead of each part's default ones
@@ -120,6 +122,14 @@ struct Options {
 }
 
 impl Options {
+    fn parts<'a>(&'a self, page: Option<&'a Page>) -> &'a [Part] {
+        match page {
+            _ if !self.part.is_empty() => &self.part,
+            Some(page) => &page.parts,
+            None => &[Part::Overview],
+        }
+    }
+
     fn schedule(&self) -> Schedule {
         Schedule { rounds: self.rounds, duration: self.duration, turns: self.turns }
     }
@@ -137,31 +147,37 @@ fn main() -> ExitCode {
 
 fn run(options: &Options) -> Result<()> {
     ensure!(nix::unistd::geteuid().is_root(), "network namespaces need root");
-    if let Some(path) = &options.page {
-        ensure!(options.part.contains(&Part::Overview), "--page needs the part `overview`");
-        // A wrong page is reported now, and not after minutes of measuring.
-        Page::read(path)?;
-    }
-    let has_curves = options.part.contains(&Part::Latency);
+    let page = options.page.as_deref().map(Page::open).transpose()?;
+    let parts = options.parts(page.as_ref());
+    ensure!(
+        page.as_ref().is_none_or(|page| parts.iter().any(|part| page.parts.contains(part))),
+        "--page: the page has no section `<!-- bench:PART -->` for any part of this run"
+    );
+    let has_curves = parts.contains(&Part::Latency);
     ensure!(options.chart.is_none() || has_curves, "--chart needs the part `latency`");
     let lab = Lab::up(&options.state)?;
-    let mut bench = Bench::new(&lab, options);
-    let machine = report::machine();
-    let (mut text, mut overview) = (machine.clone(), None);
-    for part in &options.part {
-        let tables = bench.run(*part)?;
-        text += &tables.own;
-        text += &tables.baseline;
-        if *part == Part::Overview {
-            overview = Some(tables.own);
+    let (mut bench, mut printed) = (Bench::new(&lab, options), String::new());
+    for &part in parts {
+        let (start, provenance) =
+            (Instant::now(), provenance::line(lab.leasehold(), part, options));
+        let tables = bench.run(part)?;
+        eprintln!("leasehold-bench: `{part}` took {} s", start.elapsed().as_secs());
+        let text = format!("{}{provenance}\n\n{}", tables.own, tables.details);
+        print!("{text}");
+        printed += &text;
+        if let Some(path) = &options.output {
+            write_file(path, &printed)?;
+        }
+        if let (Some(path), Some(svg)) = (&options.chart, &tables.chart) {
+            write_file(path, svg)?;
+        }
+        if let Some(page) = &page {
+            page.write(part, &tables, &provenance)?;
         }
     }
-    println!("{text}");
-    if let Some(path) = &options.output {
-        fs::write(path, &text).with_context(|| format!("cannot write {}", path.display()))?;
-    }
-    if let (Some(path), Some(overview)) = (&options.page, overview) {
-        Page::read(path)?.write(&(machine + &overview))?;
-    }
     bench.finish()
+}
+
+fn write_file(path: &Path, text: &str) -> Result<()> {
+    fs::write(path, text).with_context(|| format!("cannot write {}", path.display()))
 }

@@ -1,26 +1,16 @@
-//! The table of docs/develop/performance.md: a column for each server, and a row for each figure.
-
-use std::fmt::Write;
-use std::fs;
-use std::path::Path;
-
-use anyhow::{Context, Result};
+//! The tables of the parts `overview` and `ipv6`: a column for each server, and a row for each figure.
 
 use crate::Options;
 use crate::bindings::Loaded;
 use crate::case::Case;
 use crate::failover::{self, Hit, Outcome};
 use crate::measure::{Measure, Sample};
-use crate::report::{median, range, thousands};
+use crate::report::{self, median, range, ratios, thousands};
 use crate::turns::Compared;
 
-pub(crate) const MEASURES: [Measure; 5] =
-    [Measure::Paced, Measure::Dora64, Measure::Renew, Measure::QueryIp, Measure::Dora512];
+pub(crate) const MEASURES: [Measure; 4] =
+    [Measure::Dora64, Measure::Renew, Measure::QueryIp, Measure::Dora512];
 pub(crate) const HITS: [Hit; 2] = [Hit::Kill, Hit::Stop];
-
-/// The lines of a page before and after the table.
-const BEGIN: &str = "<!-- `make bench` writes from here. -->";
-const END: &str = "<!-- `make bench` writes up to here. -->";
 
 /// Everything that was measured for the table.
 pub(crate) struct Overview<'a> {
@@ -30,38 +20,30 @@ pub(crate) struct Overview<'a> {
     pub(crate) loaded: Vec<Loaded>,
 }
 
-// Writing to a String does not fail, so the results of `write!` are ignored.
 impl Overview<'_> {
-    /// Writes the parameters of the run, and the table.
+    /// Writes the table, and the parameters of the run.
     pub(crate) fn table(&self, out: &mut String, options: &Options) {
-        let samples = self.compared.rounds.iter().flatten();
-        let _ = writeln!(
-            out,
-            "Rounds: {}, each with loads of {} s in {} turns. The table has their medians, and in \
-             brackets the lowest and highest rate. Other processes used {:.0} % of one core \
-             (median). The load went on for {} s after each fault.\n",
-            options.rounds,
-            options.duration.as_secs_f64(),
-            options.turns,
-            median(samples.map(|sample| sample.other_percent)),
-            options.after_fault.as_secs_f64(),
-        );
-        self.row(out, "", |case| Some(case.title.to_owned()));
-        let _ = writeln!(out, "|---|{}", "---:|".repeat(self.cases.len()));
+        *out += "### Throughput, failover and memory\n\n";
+        report::head(out, self.cases, "");
         self.row(out, "At its DHCPACK, a lease is", |case| Some(case.durability.to_owned()));
         self.load_rows(out);
         self.failover_rows(out);
         self.bindings_rows(out, options.bindings);
-        let _ = writeln!(out);
+        let samples = self.compared.rounds.iter().flatten();
+        *out += &format!(
+            "\nTurns per load: {}. Other processes used {:.0}% of one core. The load continued for \
+             {} s after each fault.\n\n",
+            options.turns,
+            median(samples.map(|sample| sample.other_percent)),
+            options.after_fault.as_secs_f64(),
+        );
     }
 
     fn row(&self, out: &mut String, title: &str, cell: impl Fn(&Case) -> Option<String>) {
-        let cell = |case| cell(case).unwrap_or_else(|| "-".to_owned());
-        let cells: Vec<String> = self.cases.iter().map(cell).collect();
-        let _ = writeln!(out, "| {title} | {} |", cells.join(" | "));
+        report::row(out, self.cases, title, cell);
     }
 
-    fn load_rows(&self, out: &mut String) {
+    pub(crate) fn load_rows(&self, out: &mut String) {
         let values = |case: &Case, measure, value: fn(&Sample) -> f64| {
             let values: Vec<f64> = self.compared.of(case.name, measure).map(value).collect();
             (!values.is_empty()).then_some(values)
@@ -77,17 +59,14 @@ impl Overview<'_> {
                 Some(format!("{} ({})", thousands(median(&rates)), range(&rates)))
             });
         }
+        self.row(out, "New clients, 64 in flight, relative to Kea's hot standby", |case| {
+            let kea = self.cases.iter().find(|other| case.is_compared_with(other))?;
+            Some(ratios(self.compared.paired_rates([case.name, kea.name], Measure::Dora64)))
+        });
         self.row(out, "CPU time per new client, 64 in flight", |case| {
             let times = values(case, Measure::Dora64, |sample| sample.server_us)?;
             Some(format!("{} µs", thousands(median(times))))
         });
-        let mut latency = |title, value| {
-            self.row(out, title, |case| {
-                Some(format!("{:.2} ms", median(values(case, Measure::Paced, value)?)))
-            });
-        };
-        latency("Time to a lease at 1,000 new clients per second, p50", |sample| sample.p50_ms);
-        latency("Time to a lease at 1,000 new clients per second, p99", |sample| sample.p99_ms);
         self.row(out, "Addresses given to two clients", |case| {
             let samples = self.compared.rounds.iter().flatten().filter(|s| s.case == case.name);
             let faults = self.failovers.iter().filter(|outcome| outcome.case == case.name);
@@ -113,7 +92,7 @@ impl Overview<'_> {
         }
     }
 
-    fn bindings_rows(&self, out: &mut String, bindings: u32) {
+    pub(crate) fn bindings_rows(&self, out: &mut String, bindings: u32) {
         let mut row = |figure: &str, cell: fn(&Loaded) -> Option<String>| {
             self.row(out, &format!("{} leases: {figure}", thousands(bindings.into())), |case| {
                 self.loaded.iter().find(|each| each.case == case.name).and_then(cell)
@@ -128,39 +107,12 @@ impl Overview<'_> {
     }
 }
 
-/// A Markdown page with the two markers.
-pub(crate) struct Page<'a> {
-    path: &'a Path,
-    before: String,
-    after: String,
-}
-
-impl<'a> Page<'a> {
-    pub(crate) fn read(path: &'a Path) -> Result<Self> {
-        let name = path.display();
-        let text = fs::read_to_string(path).with_context(|| format!("cannot read {name}"))?;
-        let parts = text.split_once(BEGIN).and_then(|(before, rest)| {
-            Some((before.to_owned(), rest.split_once(END)?.1.to_owned()))
-        });
-        let (before, after) =
-            parts.with_context(|| format!("{name} lacks the lines {BEGIN} and {END}"))?;
-        Ok(Page { path, before, after })
-    }
-
-    /// Replaces the text between the markers.
-    pub(crate) fn write(self, text: &str) -> Result<()> {
-        let Page { path, before, after } = self;
-        fs::write(path, format!("{before}{BEGIN}\n\n{}\n\n{END}{after}", text.trim()))
-            .with_context(|| format!("cannot write {}", path.display()))
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use clap::Parser;
 
     use super::*;
-    use crate::case::{self, KEA, PAIR};
+    use crate::case::{self, KEA, KEA_PAIR, PAIR};
 
     #[test]
     fn the_table_has_medians_of_its_own_servers_only() {
@@ -179,24 +131,14 @@ mod tests {
     }
 
     #[test]
-    fn only_the_text_between_the_markers_is_replaced() -> Result<()> {
-        let file = tempfile::NamedTempFile::new()?;
-        fs::write(&file, format!("before\n{BEGIN}\nold\n{END}\nafter\n"))?;
-        for _ in 0..2 {
-            Page::read(file.path())?.write("new\n\n")?;
-            assert_eq!(
-                fs::read_to_string(&file)?,
-                format!("before\n{BEGIN}\n\nnew\n\n{END}\nafter\n")
-            );
-        }
-        fs::write(&file, format!("{END}\n{BEGIN}\n"))?;
-        assert!(Page::read(file.path()).is_err());
-        Ok(())
-    }
-
-    #[test]
-    fn the_performance_page_has_the_markers() -> Result<()> {
-        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/develop/performance.md");
-        Page::read(&path).map(drop)
+    fn only_pairs_are_compared_with_keas_hot_standby() {
+        let rates = [(PAIR, 800.0), (KEA, 400.0), (KEA_PAIR, 100.0)];
+        let cases: Vec<Case> =
+            case::ALL.into_iter().filter(|case| rates.iter().any(|it| it.0 == case.name)).collect();
+        let rounds = vec![rates.map(|(case, rate)| Sample::with_rate(case, rate)).into()];
+        let (compared, mut text) = (Compared { rounds, failures: vec![] }, String::new());
+        Overview { cases: &cases, compared, failovers: vec![], loaded: vec![] }
+            .load_rows(&mut text);
+        assert!(text.contains("hot standby | 8.00 (8.00) | - | - |"), "{text}");
     }
 }

@@ -10,7 +10,7 @@ use anyhow::{Result, ensure};
 use crate::case::{Case, KEA_PAIR, Lab};
 use crate::chart::{Curve, Point};
 use crate::measure::{self, Measure, Sample};
-use crate::report::{median, ratios, thousands};
+use crate::report::{self, median, ratios, thousands};
 
 pub(crate) const EVERYDAY: [u32; 1] = [1_000];
 pub(crate) const RISING: [u32; 10] =
@@ -100,14 +100,50 @@ pub(crate) fn everyday_ratios(out: &mut String, cases: &[Case], sweeps: &[Sweep]
     for case in cases.iter().filter(|case| case.is_ours() || case.is_baseline()) {
         let others = case.baseline().map(|it| it.name).into_iter().chain([KEA_PAIR]);
         for other in others.filter(|other| rounds(*other).next().is_some()) {
-            let cells = values.map(|value| {
-                ratios(rounds(case.name).filter_map(|(round, ours)| {
-                    let (_, theirs) = rounds(other).find(|(theirs, _)| *theirs == round)?;
-                    Some([ours, theirs].map(value))
-                }))
-            });
+            let cells = values.map(|value| everyday_ratio(sweeps, [case.name, other], value));
             *out += &format!("| {} to {other} | {} |\n", case.name, cells.join(" | "));
         }
+    }
+    *out += "\n";
+}
+
+fn everyday_ratio(sweeps: &[Sweep], [one, other]: [&str; 2], value: fn(&Sample) -> f64) -> String {
+    ratios(at(sweeps, one, EVERYDAY[0]).filter_map(|(round, ours)| {
+        let (_, theirs) = at(sweeps, other, EVERYDAY[0]).find(|(theirs, _)| *theirs == round)?;
+        Some([ours, theirs].map(value))
+    }))
+}
+
+/// Writes the page's table for the part `everyday`.
+pub(crate) fn everyday_table(out: &mut String, cases: &[Case], sweeps: &[Sweep]) {
+    *out += "### Everyday load\n\n";
+    report::head(out, cases, "");
+    let mut row = |title, value: fn(&Sample) -> f64, text: fn(f64) -> String| {
+        report::row(out, cases, title, |case| {
+            let value = median(at(sweeps, case.name, EVERYDAY[0]).map(|it| value(it.1)));
+            value.is_finite().then(|| text(value))
+        });
+    };
+    row("Served per second", |it| it.rate, thousands);
+    row("Time to a lease, p50", |it| it.p50_ms, |ms| format!("{ms:.1} ms"));
+    row("Time to a lease, p99", |it| it.p99_ms, |ms| format!("{ms:.1} ms"));
+    row("CPU time per client", |it| it.server_us, |us| format!("{} µs", thousands(us)));
+    report::row(out, cases, "CPU time relative to Kea's hot standby", |case| {
+        let kea = cases.iter().find(|other| case.is_compared_with(other))?;
+        Some(everyday_ratio(sweeps, [case.name, kea.name], |it| it.server_us))
+    });
+    *out += "\n";
+}
+
+/// Writes the page's table for the part `latency`: the points of the chart.
+pub(crate) fn latency_table(out: &mut String, cases: &[Case], sweeps: &[Sweep]) {
+    *out += "### Latency against offered load, p50 / p99\n\n";
+    report::head(out, cases, "New clients offered per second");
+    for (step, rate) in RISING.into_iter().enumerate() {
+        report::row(out, cases, &thousands(rate.into()), |case| {
+            let [p50, p99] = curve(case, sweeps).points.get(step)?.ms;
+            Some(format!("{p50:.1} / {p99:.1} ms"))
+        });
     }
     *out += "\n";
 }

@@ -1,7 +1,6 @@
 //! The parts that `--part` chooses: which servers each one measures, and the tables that it prints.
 
-use std::fmt::Write;
-use std::fs;
+use std::fmt::{self, Write};
 
 use anyhow::{Context, Result, ensure};
 use clap::ValueEnum;
@@ -24,7 +23,7 @@ const GROWTH: u32 = 5;
 
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Part {
-    /// The table of docs/develop/performance.md
+    /// DHCPv4 throughput, failover times and memory
     Overview,
     /// Rates, latency, drops and CPU time of each load, in detail
     Loads,
@@ -74,14 +73,20 @@ pub(crate) enum Part {
     KeaApi,
 }
 
+impl fmt::Display for Part {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str(self.to_possible_value().ok_or(fmt::Error)?.get_name())
+    }
+}
+
 impl Part {
     fn default_servers(self) -> &'static [&'static str] {
         match self {
-            Part::Everyday => &[PAIR, KEA_PAIR],
+            Part::Latency => &[PAIR, KEA_PAIR, ISC_PAIR],
             Part::WorstDay => &[PAIR, WITNESS, KEA_PAIR],
-            Part::Overview | Part::Latency => &[SINGLE, PAIR, KEA, KEA_PAIR, ISC, ISC_PAIR],
+            Part::Overview => &[SINGLE, PAIR, KEA, KEA_PAIR, ISC, ISC_PAIR],
             Part::Loads => &[SINGLE, PAIR, WITNESS, KEA, KEA_PAIR, ISC, ISC_PAIR, NULL_SERVER],
-            Part::Ipv6 => &[SINGLE, PAIR, KEA, KEA_PAIR],
+            Part::Everyday | Part::Ipv6 => &[SINGLE, PAIR, KEA, KEA_PAIR],
             Part::Failover => &[PAIR, WITNESS, KEA_PAIR, ISC_PAIR],
             Part::Bindings => &[SINGLE, PAIR, KEA],
             Part::Leasequery => &[SINGLE, NULL_SERVER, ISC],
@@ -100,8 +105,12 @@ impl Part {
 /// The results of a part, as Markdown.
 pub(crate) struct Tables {
     pub(crate) own: String,
-    /// The comparison with the baseline, or "". It is kept apart because it goes into no page.
-    pub(crate) baseline: String,
+    /// Further tables and the comparison with the baseline, which go into no page.
+    pub(crate) details: String,
+    /// An SVG image.
+    pub(crate) chart: Option<String>,
+    /// Failures of the baseline do not count.
+    pub(crate) has_failed: bool,
 }
 
 /// A run of the bench. A measurement that fails is recorded, and the others go on.
@@ -125,45 +134,32 @@ impl<'a> Bench<'a> {
         let (lab, earlier_failures) = (self.lab, self.failures.len());
         let Options { rounds, duration, bindings, subnets, subscribers, .. } = *self.options;
         let cases = self.cases(part);
-        let (mut own, mut baseline) = (String::new(), String::new());
+        let (mut own, mut details, mut chart) = (String::new(), String::new(), None);
         let out = &mut own;
         match part {
             Part::Overview => {
-                let compared = self.compare(&cases, &overview::MEASURES, &mut baseline)?;
+                let compared = self.compare(&cases, &overview::MEASURES, &mut details)?;
                 self.overview(&cases, compared).table(out, self.options);
             }
             Part::Loads => {
-                let compared = self.compare(&cases, &measure::ALL, &mut baseline)?;
+                let compared = self.compare(&cases, &measure::ALL, &mut details)?;
                 report::loads(out, &cases, &measure::ALL, &compared);
             }
             Part::Everyday => {
                 let both = self.with_baselines(&cases).concat();
-                let sweeps = self.sweeps(out, &both, &paced::EVERYDAY);
-                paced::everyday_ratios(out, &both, &sweeps);
+                let sweeps = self.sweeps(&mut details, &both, &paced::EVERYDAY);
+                paced::everyday_ratios(&mut details, &both, &sweeps);
+                paced::everyday_table(out, &cases, &sweeps);
             }
             Part::Idle => {
                 let rows = self.with_baselines(&cases).into_iter().filter_map(|group| {
                     self.record(&group[0], idle::measure(lab, &group, duration, rounds))
                 });
-                out.extend([idle::HEAD, &rows.collect::<String>(), "\n"]);
+                idle::tables(out, &mut details, &rows.collect::<Vec<_>>());
             }
-            Part::Latency => self.latency(out, &cases)?,
+            Part::Latency => chart = Some(self.latency(out, &mut details, &cases)),
             Part::WorstDay => worst_day::table(out, &self.worst_days(&cases)),
-            Part::Ipv6 => {
-                let cases = ipv6::cases(&cases);
-                let compared = self.compare(&cases, &ipv6::MEASURES, &mut baseline)?;
-                report::loads(out, &cases, &ipv6::MEASURES, &compared);
-                ipv6::ratios(out, &compared);
-                let cases = cases.iter().filter(|case| case.ias.is_some());
-                let rows =
-                    self.each(cases.clone(), |case| ipv6::perfdhcp(lab, case, &compared, duration));
-                out.extend([ipv6::PERFDHCP, &rows.concat(), "\n"]);
-                let single = cases.filter(|case| case.name == ipv6::SINGLE6);
-                bindings::table(
-                    out,
-                    &self.each(single, |case| bindings::load(lab, case, bindings, rounds)),
-                );
-            }
+            Part::Ipv6 => self.ipv6(out, &mut details, &cases)?,
             Part::Failover => {
                 let timing = Timing::until_all_are_served(self.options.after_fault);
                 failover::table(out, &self.failovers(&cases, &failover::HITS, timing, rounds));
@@ -207,8 +203,11 @@ impl<'a> Bench<'a> {
             }
             Part::Overload => {
                 let offer = |case: &Case| overload::measure(lab, case, duration, rounds);
-                let both = self.with_baselines(&cases).concat();
-                overload::table(out, &self.each(&both, offer));
+                overload::table(out, &self.each(&cases, offer));
+                if lab.has_baseline() {
+                    let baselines: Vec<Case> = cases.iter().filter_map(Case::baseline).collect();
+                    overload::table(&mut details, &self.each(&baselines, offer));
+                }
             }
             Part::LargeConfig => {
                 let apply = |case: &Case| scale::measure(lab, case, subnets, duration, rounds);
@@ -241,12 +240,14 @@ impl<'a> Bench<'a> {
             Part::KeaApi => out.extend(self.each(&cases, |_| kea_api::measure(subnets, bindings))),
             Part::Attacks => attacks::table(out, &self.attacks(&cases)),
         }
-        for failure in &self.failures[earlier_failures..] {
-            let out = if failure.of_baseline { &mut baseline } else { &mut own };
+        let failures = &self.failures[earlier_failures..];
+        for failure in failures {
+            let out = if failure.of_baseline { &mut details } else { &mut own };
             // Writing to a String does not fail.
             let _ = writeln!(out, "**Failed:** {}\n", failure.text);
         }
-        Ok(Tables { own, baseline })
+        let has_failed = failures.iter().any(|failure| !failure.of_baseline);
+        Ok(Tables { own, details, chart, has_failed })
     }
 
     /// Returns an error if any measurement has failed.
@@ -335,12 +336,28 @@ impl<'a> Bench<'a> {
         sweeps
     }
 
-    fn latency(&mut self, out: &mut String, cases: &[Case]) -> Result<()> {
-        let sweeps = self.sweeps(out, cases, &paced::RISING);
-        let Some(path) = &self.options.chart else { return Ok(()) };
-        let curves: Vec<_> = cases.iter().map(|case| paced::curve(case, &sweeps)).collect();
-        fs::write(path, chart::svg(&curves))
-            .with_context(|| format!("cannot write {}", path.display()))
+    /// Returns the chart.
+    fn latency(&mut self, out: &mut String, details: &mut String, cases: &[Case]) -> String {
+        let sweeps = self.sweeps(details, cases, &paced::RISING);
+        paced::latency_table(out, cases, &sweeps);
+        chart::svg(&cases.iter().map(|case| paced::curve(case, &sweeps)).collect::<Vec<_>>())
+    }
+
+    fn ipv6(&mut self, out: &mut String, details: &mut String, cases: &[Case]) -> Result<()> {
+        let (lab, &Options { rounds, duration, bindings, .. }) = (self.lab, self.options);
+        let mut cases = ipv6::cases(cases);
+        let compared = self.compare(&cases, &ipv6::MEASURES, details)?;
+        report::loads(details, &cases, &ipv6::MEASURES, &compared);
+        ipv6::ratios(details, &compared);
+        cases.retain(|case| case.ias.is_some());
+        let offer = |case: &Case| Ok((case.name, ipv6::perfdhcp(lab, case, &compared, duration)?));
+        let by_perfdhcp = self.each(&cases, offer);
+        let single = cases.iter().filter(|case| case.name == ipv6::SINGLE6);
+        let loaded = self.each(single, |case| bindings::load(lab, case, bindings, rounds));
+        bindings::table(details, &loaded);
+        let overview = Overview { cases: &cases, compared, failovers: Vec::new(), loaded };
+        ipv6::table(out, &overview, &by_perfdhcp, bindings);
+        Ok(())
     }
 
     /// A run that fails its check keeps its column in the table.

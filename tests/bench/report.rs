@@ -1,41 +1,31 @@
-//! What all tables share: the description of the machine, medians and the format of numbers. Also
-//! the tables of the part `loads`.
+//! What all tables share: rows, medians and the format of numbers. Also the tables of the part
+//! `loads`.
 
 use std::borrow::Borrow;
 use std::fmt::Write;
-use std::fs;
-use std::process::Command;
 
 use crate::case::Case;
 use crate::measure::{Measure, Sample};
 use crate::turns::Compared;
 
-/// Returns a paragraph about the machine and the versions of the servers.
-pub(crate) fn machine() -> String {
-    let read = |path: &str| fs::read_to_string(path).unwrap_or_default();
-    let field = |text: &str, name: &str| {
-        let line = text.lines().find(|line| line.starts_with(name)).unwrap_or_default();
-        line.split_once(':').map_or(String::new(), |(_, value)| value.trim().to_owned())
-    };
-    let cpu = read("/proc/cpuinfo");
-    let cores = cpu.lines().filter(|line| line.starts_with("processor")).count();
-    let is_virtual = field(&cpu, "flags").split(' ').any(|flag| flag == "hypervisor");
-    let memory = field(&read("/proc/meminfo"), "MemTotal");
-    let kib: f64 = memory.trim_end_matches(" kB").parse().unwrap_or(f64::NAN);
-    let peers = ["kea-dhcp4-server", "isc-dhcp-server"].into_iter().filter_map(|package| {
-        let query = Command::new("dpkg-query").args(["-W", "-f", "${Version}", package]).output();
-        let version = String::from_utf8(query.ok()?.stdout).ok()?;
-        (!version.is_empty()).then(|| format!(", {package} {version}"))
-    });
-    format!(
-        "Machine: {cores} {}cores of {}, {:.0} GiB of memory, Linux {}. Servers: Leasehold {}{}.\n\n",
-        if is_virtual { "virtual " } else { "" },
-        field(&cpu, "model name"),
-        kib / f64::from(1 << 20),
-        read("/proc/sys/kernel/osrelease").trim(),
-        env!("CARGO_PKG_VERSION"),
-        peers.collect::<String>(),
-    )
+/// Begins a table with a column for each case.
+pub(crate) fn head(out: &mut String, cases: &[Case], corner: &str) {
+    row(out, cases, corner, |case| Some(case.title.to_owned()));
+    *out += &format!("|---|{}\n", "---:|".repeat(cases.len()));
+}
+
+/// Writes a row with a cell for each case, unless all cells are empty.
+pub(crate) fn row(
+    out: &mut String,
+    cases: &[Case],
+    title: &str,
+    cell: impl Fn(&Case) -> Option<String>,
+) {
+    let cells: Vec<Option<String>> = cases.iter().map(cell).collect();
+    if cells.iter().any(Option::is_some) {
+        let cells: Vec<&str> = cells.iter().map(|cell| cell.as_deref().unwrap_or("-")).collect();
+        *out += &format!("| {title} | {} |\n", cells.join(" | "));
+    }
 }
 
 /// Writes a table for each load.

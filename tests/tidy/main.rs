@@ -4,6 +4,7 @@
 
 mod config_page;
 mod deviations;
+mod figures;
 mod imports;
 mod limits;
 mod links;

@@ -15,6 +15,7 @@ pub mod check;
 pub mod client;
 pub mod client6;
 pub mod cluster;
+pub mod figures;
 pub mod holders6;
 pub mod hostile;
 pub mod lab;
