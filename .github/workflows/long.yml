@@ -42,14 +42,14 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
           # The upgrade tests build earlier releases.
           fetch-depth: 0
       # NetBox needs a newer Python than the container has.
       - if: matrix.part == 'netbox'
-        uses: mamba-org/setup-micromamba@v2
+        uses: mamba-org/setup-micromamba@v3
       # A job's own container cannot join the network namespace of the host, and net.core.rmem_max
       # can only be set there.
       - name: make test-long
@@ -62,7 +62,7 @@ jobs:
           rust:1.95-bookworm sh -ec
           'rustup component add llvm-tools; git config --global --add safe.directory /source; make test-long'
       - if: failure()
-        uses: actions/upload-artifact@v6
+        uses: actions/upload-artifact@v7
         with:
           name: logs-${{ matrix.part }}
           path: target/test-logs

@@ -16,7 +16,7 @@ jobs:
       image: rust:1.95-bookworm
       options: --privileged --init
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - name: The tag is the version of Cargo.toml
@@ -24,14 +24,14 @@ jobs:
       - run: rustup component add clippy rustfmt llvm-tools
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       # `make lint` installs actionlint with it.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: .ci/run
       - run: make package PACKAGES=dist
       - name: The delivered packages work
         run: tests/packages/suite.sh dist
       - run: sha256sum -- * >SHA256SUMS
         working-directory: dist
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: packages
           path: dist
@@ -42,7 +42,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: packages
           path: dist

@@ -23,10 +23,10 @@ jobs:
     env:
       XDG_CACHE_HOME: /var/cache/ci
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/cache@v4
+      - uses: actions/cache@v6
         with:
           path: /var/cache/ci/leasehold/rocksdb
           key: rocksdb-${{ hashFiles('Cargo.lock', 'storage/with-rocksdb.sh') }}
@@ -34,5 +34,5 @@ jobs:
       - run: rustup component add clippy rustfmt
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       # `make lint` installs actionlint with it.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: .ci/run
