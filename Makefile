@@ -86,7 +86,7 @@ $(LONG_PARTS): build
 	@$(RUNNER) test-long $@
 
 console: build
-	@$(RUNNER) test-system browser
+	@$(RUNNER) test-long browser
 
 upgrade: build
 	@$(RUNNER) test-long upgrade-0.1.0 upgrade-0.2.0

@@ -33,6 +33,7 @@ jobs:
           - differential6
           - boot
           - packages
+          - browser
           - screens
           - kea-api
           - alerts

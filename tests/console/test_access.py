@@ -6,6 +6,7 @@ import pytest
 from harness import ApiError
 
 
+@pytest.mark.gate
 def test_token_is_shown_once_and_works_until_it_is_deleted(own_site, browser):
     browser.sign_in(own_site)
     browser.open("access")

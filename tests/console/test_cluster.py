@@ -68,6 +68,7 @@ def test_health_is_unknown_while_the_member_is_not_responding(browser, cluster):
     assert set(browser.column("Members", "Safe to stop")) == {"Unknown"}
 
 
+@pytest.mark.gate
 def test_drain_and_undrain(browser, cluster):
     open_cluster(browser, cluster.a)
     browser.press("Drain: dhcp-b")

@@ -3,6 +3,7 @@
 import json
 from ipaddress import ip_network
 
+import pytest
 from harness import until
 
 
@@ -10,6 +11,7 @@ def listed(member, *words):
     return {row.get("ip") or row["prefix"] for row in json.loads(member.cli(*words, "--output", "json"))}
 
 
+@pytest.mark.gate
 def test_commands_find_both_families(own_site):
     router, ipv4 = own_site.samples.router6, own_site.samples.router4.address
     ipv6 = {router.address, router.prefix}
@@ -25,6 +27,7 @@ def test_commands_find_both_families(own_site):
     assert {ipv4, *ipv6} <= set(own_site.cli("subscriber", "--remote-id", "modem-7").split())
 
 
+@pytest.mark.gate
 def test_exported_ipv6_leases_can_be_imported(own_site, tmp_path):
     count = len(listed(own_site, "lease", "list", "--family", "ipv6", "--state", "active"))
     file = tmp_path / "leases"
@@ -32,6 +35,7 @@ def test_exported_ipv6_leases_can_be_imported(own_site, tmp_path):
     assert f"{count} leases read, {count} imported" in own_site.cli("lease", "import", file)
 
 
+@pytest.mark.gate
 def test_released_ipv6_address_is_logged_and_can_be_freed(own_site):
     own_site.extra_settings = "log.leases6 = true"
     own_site.restart()

@@ -65,6 +65,7 @@ def test_an_option_is_not_overwritten_unnoticed(admin, own_site):
     assert global_options(own_site)[name] == ["10.24.0.55"]
 
 
+@pytest.mark.gate
 def test_add_and_remove_a_dual_stack_class(admin, own_site):
     own_site.post("/v1/classes", {"name": "blocked", "ignore": True})
     admin.open("configuration?tab=classes")

@@ -119,6 +119,7 @@ def test_hidden_secrets_are_kept(editor, own_site):
     assert secret in own_site.get("/v1/config", secrets="true")["source"]
 
 
+@pytest.mark.gate
 def test_roll_back(editor, own_site):
     original = own_site.get("/v1/config")
     own_site.configure(original["source"].replace("vlan = 204", "vlan = 205"), message=HOSTILE)
@@ -165,6 +166,7 @@ def merge_all(browser, cases):
     return [None if result["conflicts"] else result["text"].replace("\n", "") for result in results]
 
 
+@pytest.mark.gate
 def test_merge_rules(editor):
     expected = {
         ("abcd", "aXcd", "abYd"): "aXYd",
@@ -177,6 +179,7 @@ def test_merge_rules(editor):
     assert merge_all(editor, expected) == list(expected.values())
 
 
+@pytest.mark.gate
 def test_a_diff_reproduces_the_new_text(editor):
     generator = random.Random(1)
     texts = ["".join(generator.choices("abc", k=generator.randrange(12))) for _ in range(500)]

@@ -27,6 +27,7 @@ def wait_for_status(browser, service, redundancy):
     until(lambda: (browser.fact("Service"), browser.fact("Redundancy")) == expected, f"the status {expected}")
 
 
+@pytest.mark.gate
 def test_new_member_leads_to_the_first_subnet(browser, empty):
     open_dashboard(browser, empty)
     assert browser.fact("Service") == "Not started"

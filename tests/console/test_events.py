@@ -20,6 +20,7 @@ def event(at, kind, member=1, **fields):
     return {"at": at, "kind": kind, "member": member, **fields}
 
 
+@pytest.mark.gate
 def test_failover_is_visible(browser, cluster):
     cluster.a.post("/v1/cluster/transfer", {"member": cluster.b.id})
     browser.sign_in(cluster.a, role="read")

@@ -41,6 +41,7 @@ def test_the_lease_page_looks_up_a_time(console, site):
     console.see(f"{router.prefix} was leased to")
 
 
+@pytest.mark.gate
 def test_a_client_has_history_in_both_families(console, site):
     router4, router6 = site.samples.router4, site.samples.router6
     console.open("lease-history?q=modem-7")

@@ -20,6 +20,7 @@ def stored(site, address):
     return lease
 
 
+@pytest.mark.gate
 def test_one_list_has_both_families(browser, own_site):
     router4, router6 = own_site.samples.router4, own_site.samples.router6
     browser.sign_in(own_site)
@@ -74,6 +75,7 @@ def test_the_lease_page_joins_both_families(console, site):
     console.check("lease-prefix")
 
 
+@pytest.mark.gate
 def test_text_from_a_client_stays_text(console, site):
     client = site.client(hostname="y" * 120, vendor=HOSTILE, circuit_id=HOSTILE).lease()
     console.open(f"lease?ip={client.address}")
@@ -82,6 +84,7 @@ def test_text_from_a_client_stays_text(console, site):
 
 
 @pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.gate
 def test_reserve_takes_three_steps(console, site, kind):
     _, address = new_lease(site, kind)
     console.open("search")

@@ -27,6 +27,7 @@ def paths(browser, subnet):
     return [row[title].split(" seen ")[0] for title in ("Coverage", "dhcp-a", "dhcp-b")]
 
 
+@pytest.mark.gate
 def test_matrix_shows_a_missing_helper_address(browser, cluster, misconfigured):
     browser.sign_in(cluster.a, role="read")
     browser.open("relays")

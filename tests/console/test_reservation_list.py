@@ -75,6 +75,7 @@ def test_concurrent_change_rejects_the_whole_edit(own_site, admin):
     assert len(hosts(own_site, kind="blocked")) == 1
 
 
+@pytest.mark.gate
 def test_export_can_be_imported_again(own_site, admin):
     ipv6 = {"duid": ["00030001001600000011"], "prefix": ["2001:db8:911::/48"], "options": {"aftr-name": "a.example"}}
     entries = [

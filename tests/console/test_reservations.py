@@ -36,6 +36,7 @@ def block(browser, address):
     browser.see("Blocked ")
 
 
+@pytest.mark.gate
 def test_one_form_covers_both_families(site, console):
     client = site.client()
     client6 = site.client6(mac=client.mac)
@@ -190,6 +191,7 @@ def test_replacing_a_router_moves_its_address_and_prefix(site, console):
     assert (new.address, new.prefix) == (old.address, old.prefix)
 
 
+@pytest.mark.gate
 def test_label_limits_changes_to_its_subnets(site, browser):
     add(site, "desk-everywhere", mac=site.client().mac)
     add(site, "desk-south", mac=site.client().mac, subnet="10.24.8.0/22")

@@ -6,7 +6,7 @@ import re
 import pytest
 from harness import until
 
-# axe-core needs minutes for each state, so only `make test-long` checks all three.
+# axe-core needs minutes for each state, so only the long part `screens` checks all three.
 CHECKED_STATES = {"empty", "failing", "healthy"} if os.environ.get("LEASEHOLD_LONG") else {"failing"}
 IPV4, PREFIX = "10.24.4.20", "2001:db8:900::"
 SCREENS = {
@@ -85,6 +85,7 @@ def visit_all(browser, state=None):
         pytest.fail("\n".join(defects), pytrace=False)
 
 
+@pytest.mark.gate
 def test_every_route_is_listed(console):
     console.open("dashboard")
     routes = console.script("return [...(await load('shell/routes.js')).ROUTES.keys()]")
@@ -109,6 +110,7 @@ def test_failing_cluster(browser, failing):
     visit_all(browser, "failing")
 
 
+@pytest.mark.gate
 def test_healthy_cluster(browser, healthy):
     browser.sign_in(healthy)
     visit_all(browser, "healthy")

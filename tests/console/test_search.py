@@ -2,9 +2,11 @@
 
 import ipaddress
 
+import pytest
 from harness import HOSTILE
 
 
+@pytest.mark.gate
 def test_a_unique_match_opens_in_one_step(browser, own_site):
     samples = own_site.samples
     router = samples.router6

@@ -47,6 +47,7 @@ def open_account_menu(browser):
     browser.press(browser.text("button.account"))
 
 
+@pytest.mark.gate
 def test_sign_in_with_a_token(browser, site):
     browser.allow(401)
     browser.visit(f"{site.url}/#subnets")
@@ -63,6 +64,7 @@ def test_sign_in_with_a_token(browser, site):
     )
 
 
+@pytest.mark.gate
 def test_sign_in_link_works_once(browser, site):
     link = site.cli("console")
     browser.visit(link)
@@ -85,6 +87,7 @@ def test_expired_token_is_explained(browser, site):
     browser.see("short-lived has expired")
 
 
+@pytest.mark.gate
 def test_sign_out(dashboard):
     dashboard.allow(401)
     dashboard.search("private-search")
@@ -100,6 +103,7 @@ def test_sign_out(dashboard):
     assert "private" not in dashboard.script("return JSON.stringify([localStorage, sessionStorage])")
 
 
+@pytest.mark.gate
 def test_deleting_a_token_ends_its_session(browser, site):
     browser.allow(401)
     browser.visit(site.url)

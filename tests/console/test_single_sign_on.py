@@ -54,6 +54,7 @@ def sign_in(browser, url, issuer, choice):
 
 
 @pytest.mark.parametrize(("user", "role"), [("anna", "admin"), ("ben", "read")])
+@pytest.mark.gate
 def test_user_returns_to_the_requested_screen_with_the_role_of_a_group(browser, own_site, issuer, user, role):
     url = f"{own_site.url}/#leases?search=printer"
     sign_in(browser, url, issuer, user)

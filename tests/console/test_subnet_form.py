@@ -20,6 +20,7 @@ def save(browser, button="Save"):
     browser.see("Active leases")
 
 
+@pytest.mark.gate
 def test_add_ipv4_subnet(admin, own_site):
     admin.open("dashboard")
     admin.press("Subnets", "Add subnet")

@@ -31,6 +31,7 @@ def test_one_list_has_all_kinds(admin):
     until(lambda: admin.column("Subnets", "Name") == ["Library"], "the type filter")
 
 
+@pytest.mark.gate
 def test_names_and_notes_stay_text(admin, own_site):
     own_site.post("/v1/subnets", {"prefix": "10.40.0.0/24", "name": "=1+1", "note": HOSTILE})
     admin.open("subnets?search=10.40.0.0/24")

@@ -213,8 +213,8 @@ pub(crate) const PARTS: &[Part] = &[
     },
     Part {
         name: "browser",
-        about: "the console in Chromium (CONSOLE_PICTURES)",
-        steps: &[Script("browser", "tests/console/run.sh")],
+        about: "every console screen and the main tasks, in Chromium (CONSOLE_PICTURES)",
+        steps: &[Script("browser", "tests/console/run.sh -m gate")],
         packages: &["console", "node"],
         needs_root: false,
         // The load of other parts can cost a cluster its quorum, and it then refuses changes.
@@ -424,6 +424,14 @@ pub(crate) const PARTS: &[Part] = &[
         )],
         profile: "dev",
         packages: SYSTEM.packages,
+        ..LONG
+    },
+    Part {
+        name: "browser",
+        about: "all tests of the console in Chromium (CONSOLE_PICTURES)",
+        steps: &[Script("browser", "tests/console/run.sh")],
+        packages: &["console", "node"],
+        profile: "dev",
         ..LONG
     },
     Part {
