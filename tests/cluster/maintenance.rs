@@ -134,13 +134,13 @@ fn a_pair_is_maintained_member_by_member_without_a_client_noticing() -> Result<(
 }
 
 #[test]
-#[ignore = "test-system/load: generates load"]
+#[ignore = "test-long/endurance: generates load"]
 fn a_pair_with_a_witness_is_maintained_member_by_member_without_a_client_noticing() -> Result<()> {
     every_server_in_turn(2, true)
 }
 
 #[test]
-#[ignore = "test-system/load: generates load"]
+#[ignore = "test-long/endurance: generates load"]
 fn three_servers_are_maintained_member_by_member_without_a_client_noticing() -> Result<()> {
     every_server_in_turn(3, false)
 }
@@ -187,7 +187,7 @@ fn commands_take_the_name_of_a_member() -> Result<()> {
 }
 
 #[test]
-#[ignore = "test-system/load: generates load"]
+#[ignore = "test-long/endurance: generates load"]
 fn a_pair_grows_to_three_servers_and_shrinks_again_under_load() -> Result<()> {
     let mut cluster = Cluster::unformed(3, true)?;
     for place in [0, 1] {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # concentrator.sh: the access concentrator between subscribers and servers, in network namespaces.
 #
-# Usage: concentrator.sh [leasehold|draft|isc|kea3]...     (default: all, one after the other)
+# Usage: concentrator.sh [leasehold|draft|isc|kea3]...     (default: $CONCENTRATOR_SERVERS, or else all)
 # draft: Leasehold, asked in the dialect of the drafts of 2001 and 2008.
 # Checks, with the sample file ops/deploy/relay.toml:
 #   a host that gets its address by DHCP (udhcpc) reaches the servers' side; one that takes an address
@@ -17,7 +17,7 @@
 # checked here (not root, no namespaces: it says so); 1 a check failed.
 set -euo pipefail
 cd "$(dirname "$0")"
-[ $# -gt 0 ] || set -- leasehold draft isc kea3
+[ $# -gt 0 ] || set -- ${CONCENTRATOR_SERVERS:-leasehold draft isc kea3}
 if [ $# -gt 1 ]; then
   status=0
   for each in "$@"; do "./$(basename "$0")" "$each" || status=1; done

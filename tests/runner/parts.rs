@@ -258,6 +258,7 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "floods",
         about: "bursts, full sockets, and 10,000 subscribers behind leasehold-relay",
+        setup: "export CONCENTRATOR_SERVERS=leasehold",
         steps: FLOODS,
         alone: true,
         ..SYSTEM
@@ -338,7 +339,7 @@ pub(crate) const PARTS: &[Part] = &[
     },
     Part {
         name: "floods",
-        about: "the same part of test-system, with its time limits",
+        about: "the same part of test-system, with its time limits, and with dhcpd and Kea",
         setup: MEASURE,
         steps: FLOODS,
         ..LONG_AS_ROOT
