@@ -6,6 +6,7 @@
 #   FOLDER    gets a .deb, an .rpm and a .tar.gz of each program, its symbols as NAME_VERSION_ARCH.debug,
 #             and leasehold-image.tar, which `docker load` and `podman load` read
 # Needs dpkg-dev, rpm, libgssapi-krb5-2 and ca-certificates. Nothing is downloaded but the sources of crates that cargo has not fetched yet.
+# Environment: DEB_COMPRESSION, a compressor of dpkg-deb; default: xz.
 # Exit status: 0 all were written.
 set -euo pipefail
 
@@ -158,7 +159,7 @@ $description
 CONTROL
   # The console reads the makers of devices from ieee-data. Only GSS-TSIG loads Kerberos.
   [ "$name" != leasehold ] || sed -i '/^Depends:/a Suggests: ieee-data, libgssapi-krb5-2' "$root/DEBIAN/control"
-  dpkg-deb --root-owner-group -Zxz -z1 --build "$root" "$folder/${name}_${version}_$arch.deb" >/dev/null
+  dpkg-deb --root-owner-group -Z"${DEB_COMPRESSION:-xz}" -z1 --build "$root" "$folder/${name}_${version}_$arch.deb" >/dev/null
   echo "$folder/${name}_${version}_$arch.deb"
   other_formats "$name" "$description"
 }

@@ -4,7 +4,7 @@
 # Usage: examples.sh FOLDER      (FOLDER has the packages, as `make package` writes them)
 # The services of the Compose file run from our image under systemd-nspawn, without a Docker engine.
 # ansible-core reaches its machines through nsenter in place of ssh.
-# Environment: see machines.sh.
+# Environment: see machines.sh. LEASEHOLD_LONG=1 also tests a repeated run, a reinstallation and upgrades.
 # Exit status: 0 all checks passed, or nothing could be checked here (it says so); 1 a check failed.
 set -Eeuo pipefail
 
@@ -87,6 +87,8 @@ until_true on dhcp-a leasehold cluster can-stop
 address=$(lease client)
 [[ $address == 192.0.2.1?? ]]
 on dhcp-a grep -qx "create = false" /etc/leasehold/member.toml
+
+[ -n "${LEASEHOLD_LONG:-}" ] || exit 0
 
 check "Ansible: a second run changes nothing"
 play

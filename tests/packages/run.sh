@@ -1,15 +1,18 @@
 #!/usr/bin/env bash
-# run.sh: packages built programs, and tests the packages with lintian, in containers and in QEMU.
+# run.sh: packages built programs, and tests the packages in containers and in QEMU.
 #
 # Usage: run.sh PROGRAMS [PART...]
 #   PROGRAMS  the folder with `leasehold` and `leasehold-relay`
 #   PART      the checks in QEMU, as for tests/machines/run.sh; default: all
-# Environment: LOAD_BIN, the program `leasehold-load`. Needs root, or sudo without a password.
+# Environment:
+#   LOAD_BIN        the program `leasehold-load`
+#   LEASEHOLD_LONG  if set, adds lintian and the playbook's later runs, and compresses as a release does
+# Needs root, or sudo without a password.
 set -euo pipefail
 programs=$(realpath "${1:?name the folder with the programs}")
 cd "$(dirname "$0")/../.."
 as_root=()
-[ "$(id -u)" = 0 ] || as_root=(sudo -n "--preserve-env=XDG_CACHE_HOME,KEEP")
+[ "$(id -u)" = 0 ] || as_root=(sudo -n "--preserve-env=XDG_CACHE_HOME,KEEP,LEASEHOLD_LONG")
 "${as_root[@]}" true
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -27,8 +30,13 @@ check() {
   fi
 }
 
-ops/deploy/package.sh "$programs" "$packages"
-check lintian lintian --allow-root --fail-on error --display-level '>=error' "$packages"/*.deb
+if [ -n "${LEASEHOLD_LONG:-}" ]; then
+  ops/deploy/package.sh "$programs" "$packages"
+  check lintian lintian --allow-root --fail-on error --display-level '>=error' "$packages"/*.deb
+else
+  # The light build is large, and every container unpacks it.
+  DEB_COMPRESSION=zstd ops/deploy/package.sh "$programs" "$packages"
+fi
 check "installation in containers" "${as_root[@]}" tests/packages/suite.sh "$packages"
 check "the Compose file and the playbook" "${as_root[@]}" tests/packages/examples.sh "$packages"
 check "the commands of the manual" "${as_root[@]}" tests/packages/pages.sh "$packages"

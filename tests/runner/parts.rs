@@ -418,10 +418,11 @@ pub(crate) const PARTS: &[Part] = &[
     },
     Part {
         name: "packages",
-        about: "the optimized packages, in containers and with every check in QEMU (TRAINING)",
+        about: "the optimized packages: lintian, and all checks in containers and QEMU (TRAINING)",
         steps: &[Script(
             "packages",
-            "ops/deploy/build.sh && tests/packages/run.sh \"$CARGO_TARGET_DIR/programs\"",
+            "ops/deploy/build.sh && \
+             LEASEHOLD_LONG=1 tests/packages/run.sh \"$CARGO_TARGET_DIR/programs\"",
         )],
         profile: "dev",
         packages: SYSTEM.packages,
