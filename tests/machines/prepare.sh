@@ -20,17 +20,16 @@ cache=${XDG_CACHE_HOME:-$HOME/.cache}/leasehold/machine
 machine=$cache/$(echo "$GUEST,$TOOLS" | cat - "$here/checks.service" | sha256sum | cut -c 1-16)
 if [ ! -e "$machine/disk" ]; then
   rm -rf "$cache"
-  mkdir -p "$machine"
+  # Packing all drivers into the initramfs would take minutes, and unpacking them most of the boot.
+  mkdir -p "$machine"/tree/{etc/initramfs-tools/conf.d,usr/share/initramfs-tools/modules.d}
+  echo MODULES=list >"$machine/tree/etc/initramfs-tools/conf.d/small"
+  printf '%s\n' virtio_pci virtio_blk crc32c_generic ext4 \
+    >"$machine/tree/usr/share/initramfs-tools/modules.d/small"
   debootstrap --variant=minbase --include="$GUEST,$TOOLS" bookworm "$machine/tree" \
     >"$work/debootstrap.out" || { tail "$work/debootstrap.out" >&2; exit 1; }
   rm "$machine"/tree/var/cache/apt/archives/*.deb
   echo debian >"$machine/tree/etc/hostname"
   cp "$here/checks.service" "$machine/tree/etc/systemd/system"
-  # Unpacking all drivers would take most of the boot.
-  printf 'MODULES=list\n' >"$machine/tree/etc/initramfs-tools/conf.d/small"
-  printf '%s\n' virtio_pci virtio_blk crc32c_generic ext4 >"$machine/tree/etc/initramfs-tools/modules"
-  systemd-nspawn --quiet --register=no --keep-unit --pipe --directory="$machine/tree" \
-    update-initramfs -u </dev/null >>"$work/debootstrap.out" 2>&1
   mke2fs -q -t ext4 -d "$machine/tree" "$machine/disk.new" 4G >/dev/null
   mv "$machine/disk.new" "$machine/disk"
 fi
