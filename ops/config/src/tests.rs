@@ -497,3 +497,21 @@ fn the_kea_api_needs_its_own_port_and_a_certificate_beyond_loopback() {
         assert!(said.contains(expected), "{said}");
     }
 }
+
+#[test]
+fn an_invalid_key_or_secret_is_not_also_reported_as_missing() {
+    let dns = "[[dns.zone]]\nname = 'z'\nservers = ['::1']\nkey = 'k'\n[[dns.key]]\nname = 'k'";
+    let leasequery = "[leasequery]\nauthentication_required = true\n\
+        requestor = [{ prefix = '192.0.2.1/32', secret_ids = [7] }]\n\
+        [[leasequery.secret]]\nid = 7";
+    for (start, rest, expected) in [
+        (dns, "secret = '?'", "dns.key[0].secret"),
+        (dns, "secret = 'c2VjcmV0'\nalgorithm = 'x'", "dns.key[0].algorithm"),
+        (dns, "algorithm = 'gss-tsig'\nprincipal = 'a@B'", "dns.key[0].password"),
+        (leasequery, "protocol = 'token'\nsecret = ''", "leasequery.secret[0].secret"),
+        (leasequery, "protocol = 'x'\nsecret = 's'", "leasequery.secret[0].protocol"),
+    ] {
+        let error = network("n.toml", &format!("{start}\n{rest}")).expect_err(rest);
+        assert_eq!(Vec::from_iter(error.problems.iter().map(|it| &it.key)), [expected]);
+    }
+}

@@ -39,11 +39,13 @@ pub(super) fn read<'a>(mut section: Section<'a>, vpns: &Vpns<'a>) -> DnsSettings
         }
         settings.conflict_retry_seconds = seconds;
     }
-    read_keys(section.take("key"), &mut settings);
+    let invalid_keys = read_keys(section.take("key"), &mut settings);
     let zones = section.need("zone", "add a [[dns.zone]] section with `name` and `servers`");
     let mut seen: Vec<(DnsZone, ConfigValue<'_>)> = Vec::new();
     for item in zones.map(|zones| zones.items()).unwrap_or_default() {
-        let Some((zone, classless)) = read_zone(&item, &settings.keys, vpns) else { continue };
+        let Some((zone, classless)) = read_zone(&item, &settings.keys, &invalid_keys, vpns) else {
+            continue;
+        };
         let mut clashes = seen.iter().filter(|(known, _)| *known.name == *zone.name);
         if let Some(said) = clashes.find_map(|(known, first)| clash(&zone, known, &first.path)) {
             item.fail(said);
@@ -106,8 +108,9 @@ fn clash(zone: &DnsZone, known: &DnsZone, place: &str) -> Option<String> {
     })
 }
 
-/// Reads `[[dns.key]]`.
-fn read_keys(list: Option<ConfigValue<'_>>, settings: &mut DnsSettings) {
+/// Reads `[[dns.key]]`. Returns the names of invalid keys, which zones must not report as missing.
+fn read_keys(list: Option<ConfigValue<'_>>, settings: &mut DnsSettings) -> Vec<Octets> {
+    let mut invalid = Vec::new();
     for item in list.map(|list| list.items()).unwrap_or_default() {
         let Some(mut section) = item.section() else { continue };
         let name =
@@ -123,8 +126,9 @@ fn read_keys(list: Option<ConfigValue<'_>>, settings: &mut DnsSettings) {
             _ => read_secret(&mut section).map(|secret| (secret, None)),
         };
         section.finish();
-        let (Some(name), Some(algorithm), Some((secret, account))) = (name, algorithm, secret)
-        else {
+        let Some(name) = name else { continue };
+        let (Some(algorithm), Some((secret, account))) = (algorithm, secret) else {
+            invalid.push(name);
             continue;
         };
         if settings.keys.iter().any(|known| known.name == name) {
@@ -133,6 +137,7 @@ fn read_keys(list: Option<ConfigValue<'_>>, settings: &mut DnsSettings) {
         }
         settings.keys.push(DnsKey { name, algorithm, secret, account });
     }
+    invalid
 }
 
 /// Reads the secret of an HMAC key.
@@ -179,6 +184,7 @@ fn read_server(
 fn read_zone<'a>(
     item: &ConfigValue<'a>,
     keys: &[DnsKey],
+    invalid_keys: &[Octets],
     vpns: &Vpns<'a>,
 ) -> Option<(DnsZone, Option<Prefix>)> {
     let mut section = item.section()?;
@@ -197,7 +203,7 @@ fn read_zone<'a>(
     let key = section.take("key").map(|item| {
         let name = item.parse(wire_name)?;
         let place = keys.iter().position(|known| known.name == name);
-        if place.is_none() {
+        if place.is_none() && !invalid_keys.contains(&name) {
             item.fail("there is no [[dns.key]] with this name");
         }
         // A file with so many keys would be too long.

@@ -212,7 +212,7 @@ fn read_secrets(list: Option<ConfigValue<'_>>) -> Vec<LeasequerySecret> {
             .need("secret", "specify the secret as text, or in hexadecimal with a \"0x\" prefix")
             .and_then(|item| item.parse(secret));
         section.finish();
-        let (Some(id), Some(protocol), Some(secret)) = (id, protocol, secret) else { continue };
+        let Some(id) = id else { continue };
         // The upper bound has 32 bits.
         let id = id as u32;
         if let Some(first) = seen.get(&id) {
@@ -223,6 +223,10 @@ fn read_secrets(list: Option<ConfigValue<'_>>) -> Vec<LeasequerySecret> {
             continue;
         }
         seen.insert(id, item);
+        // An invalid secret fails the whole file. It stays listed, so that references to it
+        // cause no second error.
+        let (protocol, secret) =
+            (protocol.unwrap_or(AuthenticationProtocol::Delayed), secret.unwrap_or_default());
         secrets.push(LeasequerySecret { id, protocol, secret });
     }
     secrets
