@@ -25,6 +25,10 @@ pub(super) fn audit(parent: &str, setting: Setting<'_>, report: &mut ImportRepor
         (State::Read | State::Noted, Json::Object(_)) => {
             setting.object().into_iter().for_each(|object| audit_object(object, report));
         }
+        // Each key of a user context has its own verdict.
+        (State::Unread, Json::Object(_)) if setting.key == "user-context" => {
+            setting.object().into_iter().for_each(|object| audit_object(object, report));
+        }
         (State::Unread, _) => match advice::key(parent, setting) {
             Some(_) if is_empty(&setting.node.value) => {}
             Some(rule) => apply(rule, setting, report),

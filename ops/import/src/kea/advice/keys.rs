@@ -10,6 +10,8 @@ const TUNING: &str = "Leasehold handles this automatically, so the setting is no
 const UPDATES: &str = "Leasehold sends DNS updates directly, without a separate DDNS daemon.";
 const PING: &str = "Leasehold pings an address once before offering it to a new client. Set the \
     timeout with `ping_check` in `[clients]` or in a subnet's `clients`; \"0s\" disables the check.";
+const USER_CONTEXT: &str = "Only comments are carried over from `user-context`. If a script or \
+    another tool reads this value, copy it to the `note` of a subnet or host, and adapt the tool.";
 
 pub(super) const RULES: &[Rule] = &[
     // Hook libraries read some keys of `user-context`.
@@ -19,14 +21,13 @@ pub(super) const RULES: &[Rule] = &[
     missing("ping-check enable-ping-check", PING).inside("user-context"),
     changed("min-ping-requests reply-timeout ping-cltt-secs", PING).inside("user-context"),
     changed("legal-logging", HISTORY).inside("user-context"),
-    unneeded("*", "Only comments are carried over from `user-context`.")
-        .inside("user-context")
-        .covering("*"),
     unneeded(
         "comment user-context",
         "Only comments on shared networks, subnets, classes and reservations are carried over.",
     )
     .covering("comment"),
+    // Clients are served as before, so this loss does not fail `--strict`.
+    changed("*", USER_CONTEXT).inside("user-context").covering("*"),
     unneeded("metadata hash server-tag", "Kea uses this value to identify the configuration.")
         .covering("server-tags"),
     // Other daemons, management and logging.

@@ -63,8 +63,7 @@ fn an_unknown_key_is_listed_in_every_object() {
         Some(object.into())
     };
     let silent = unnoticed(add, |import, _, _| is_listed(import, "\"novel\": 1"));
-    // Kea itself ignores the contents of this object.
-    assert!(silent.iter().all(|path| path.ends_with("/user-context")), "{silent:?}");
+    assert_eq!(silent, [""; 0]);
 }
 
 #[test]

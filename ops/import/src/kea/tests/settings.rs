@@ -197,3 +197,16 @@ fn subnets_without_an_id_are_numbered_as_in_kea() {
     check(&site(4, shared, [r#""id": 9"#, r#""id": 0"#]), &expected);
     assert!(lists(&site(6, "", [r#""id": 9"#; 2]), "\"id\": 9"));
 }
+
+#[test]
+fn a_dropped_user_context_is_listed_as_a_difference() {
+    let context = r#""user-context": {"comment": "hall", "customer": {"id": 7}}"#;
+    let host = format!(r#""reservations": [{{{MAC}, "hostname": "a", {context}}}]"#);
+    for family in [4, 6] {
+        for (global, subnet) in [(context, ""), ("", context), ("", &host)] {
+            let text = site(family, global, [subnet, ""]);
+            assert!(lists(&text, "customer") && !lists(&text, "hall"), "{text}");
+            check(&text, &["WITH A DIFFERENCE", "!\"user-context\":"]);
+        }
+    }
+}
