@@ -1,11 +1,13 @@
 //! The cluster chooses an id where the operator gives none, and a command that failed because of an
 //! id can be repeated.
 
-use std::fs;
+use std::fs::{self, File};
+use std::process::{Command, Stdio};
 
 use anyhow::{Result, ensure};
 use tests::cluster::{Cluster, NETWORK, seen, status};
-use tests::member::MemberProcess;
+use tests::member::{MemberProcess, binary};
+use tests::wait;
 
 use crate::formation::refused;
 use crate::rejoin::{done, rejoin};
@@ -72,6 +74,30 @@ fn a_setup_with_a_used_id_is_repeated_with_another_or_with_none() -> Result<()> 
     refused(&cluster.members[0].command(&setup)?, &["leasehold serve"])?;
     ensure!(!fs::read_to_string(&config)?.contains("\nid = "));
     cluster.members[0].succeed(&["config", "check", "--member", &config]).map(drop)
+}
+
+#[test]
+fn setup_retries_while_the_cluster_is_unavailable() -> Result<()> {
+    let mut cluster = founded(2)?;
+    let [token, errors] = ["token", "errors"].map(|name| cluster.folder().join(name));
+    fs::write(&token, cluster.join_token()?)?;
+    let [first, second] = &mut cluster.members[..] else { unreachable!() };
+    second.start()?;
+    first.pause()?;
+    let setup = Command::new(binary()?)
+        .args(["setup", "--join", &first.addresses.peer.to_string(), "--config"])
+        .arg(second.config_path())
+        .stdin(File::open(token)?)
+        .stdout(Stdio::piped())
+        .stderr(File::create(&errors)?)
+        .spawn()?;
+    wait::success(|| {
+        ensure!(fs::read_to_string(&errors)?.contains("Retrying"));
+        Ok(())
+    })?;
+    first.resume()?;
+    done(&setup.wait_with_output()?, &["m2 is serving"])?;
+    Ok(())
 }
 
 #[test]

@@ -61,7 +61,7 @@ impl WaitArgument {
 }
 
 /// Repeats an attempt until it succeeds, a member refuses it, or the deadline has passed.
-fn retry<T>(deadline: Instant, mut attempt: impl FnMut() -> Result<T>) -> Result<T> {
+pub(crate) fn retry<T>(deadline: Instant, mut attempt: impl FnMut() -> Result<T>) -> Result<T> {
     loop {
         match attempt() {
             Err(error) if !error.is::<RequestRefused>() && Instant::now() < deadline => {
@@ -72,7 +72,7 @@ fn retry<T>(deadline: Instant, mut attempt: impl FnMut() -> Result<T>) -> Result
     }
 }
 
-fn status(target: &AdminTarget) -> Result<Cluster> {
+pub(crate) fn status(target: &AdminTarget) -> Result<Cluster> {
     AdminClient::new(target)?.get(CLUSTER_PATH)
 }
 

@@ -3,6 +3,7 @@
 //! Each step first checks whether it is done already. So the command can be repeated after an
 //! error, and continues from there.
 
+mod changes;
 mod data_access;
 mod families;
 mod first_config;
@@ -11,7 +12,7 @@ mod links;
 mod other_servers;
 
 use super::cluster::backup::{self, RestoreArguments};
-use super::cluster::rejoin::{self, is_out};
+use super::cluster::rejoin::is_out;
 use super::family::Family;
 use crate::client::{AdminClient, AdminTarget, CONFIG, DATA_DIR};
 use crate::terminal::confirmation::confirm;
@@ -21,7 +22,6 @@ use clap::Args;
 use first_config::{AdminSettings, ClientLink, ClientSettings};
 use links::{ClientLinks, client_settings};
 use ops_api::cluster::{CLUSTER_PATH, Cluster, MemberMode};
-use ops_api::config::{CONFIG_PATH, ConfigOutcome};
 use ops_api::rejoin::Rejoin;
 use ops_config::{CaNames, MemberConfig};
 use ops_daemon::config_source::ConfigSource;
@@ -144,11 +144,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
         (None, Some(peer)) => {
             let request =
                 Rejoin { peer, token: secret_input::from_stdin("join token")?, id: arguments.id };
-            rejoin::enter(&AdminTarget::local(&config.data_dir), &request)?;
+            changes::join(&AdminTarget::local(&config.data_dir), &request)?;
         }
-        (None, None) => {
-            super::cluster::formation::create(&api, arguments.force)?;
-        }
+        (None, None) => changes::create(&AdminTarget::local(&config.data_dir), arguments.force)?,
     }
     let (api, cluster) = wait_until_ready(&config)?;
     let chooses_families = !had_config && arguments.family.is_none() && !arguments.witness;
@@ -465,10 +463,7 @@ fn apply_network(
         );
         return Ok(());
     }
-    let text = parts.join("\n");
-    let _: ConfigOutcome =
-        api.put_toml(&format!("{CONFIG_PATH}?message=leasehold%20setup"), &text)?;
-    Ok(())
+    changes::configure(api, &parts.join("\n"))
 }
 
 fn result(config: &MemberConfig, cluster: &Cluster) -> String {
