@@ -31,6 +31,7 @@ mod lease_file;
 mod lease_file6;
 mod lease_scripts;
 mod lineages;
+mod load_program;
 mod maintenance;
 mod many_addresses;
 mod member_ids;

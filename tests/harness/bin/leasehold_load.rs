@@ -5,6 +5,7 @@
 //! - `traffic` sends packets of many subscribers through a concentrator.
 //! - `check` compares the promises to clients with the leases that members list.
 
+use std::io::{self, Write};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -93,22 +94,27 @@ fn main() -> ExitCode {
 fn run(command: Command) -> Result<ExitCode> {
     static NEVER: AtomicBool = AtomicBool::new(false);
     match command {
-        Command::Run(options) => {
-            let summary = load::run(&options, &NEVER)?;
-            println!("{}", serde_json::to_string(&summary)?);
-        }
-        Command::Run6(options) => println!("{}", serde_json::to_string(&load::run6(&options)?)?),
+        Command::Run(options) => print_json(&load::run(&options, &NEVER)?)?,
+        Command::Run6(options) => print_json(&load::run6(&options)?)?,
         Command::Nullserver(options) => load::serve_null(&options, &NEVER)?,
         Command::Ask(options) => ask(&options)?,
-        Command::Bulk(options) => {
-            println!("{}", serde_json::to_string(&load::bulk_read(&options)?)?);
-        }
-        Command::Traffic(options) => {
-            println!("{}", serde_json::to_string(&load::measure_traffic(&options)?)?);
-        }
+        Command::Bulk(options) => print_json(&load::bulk_read(&options)?)?,
+        Command::Traffic(options) => print_json(&load::measure_traffic(&options)?)?,
         Command::Check(options) => return check(&options),
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Ignores a closed pipe, as in `… | grep -q`, so that the exit status still shows the result.
+fn print_line(line: &str) -> Result<()> {
+    match writeln!(io::stdout(), "{line}") {
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
+        written => Ok(written?),
+    }
+}
+
+fn print_json(summary: &impl serde::Serialize) -> Result<()> {
+    print_line(&serde_json::to_string(summary)?)
 }
 
 fn ask(options: &AskOptions) -> Result<()> {
@@ -119,10 +125,10 @@ fn ask(options: &AskOptions) -> Result<()> {
     };
     let asked = if options.draft { draft_query(&key) } else { query(&key) };
     let reply = relay.exchange(&asked, Duration::from_secs(5))?;
-    println!("type {} ciaddr {}", reply.kind(), reply.ciaddr);
+    print_line(&format!("type {} ciaddr {}", reply.kind(), reply.ciaddr))?;
     for (code, value) in &reply.options {
         let octets: String = value.iter().map(|octet| format!("{octet:02x}")).collect();
-        println!("option {code} {octets}");
+        print_line(&format!("option {code} {octets}"))?;
     }
     Ok(())
 }
@@ -136,12 +142,12 @@ fn check(options: &CheckOptions) -> Result<ExitCode> {
     let now = SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs();
     let checked = check::check(&acks, &listings, options.at.unwrap_or(now));
     for violation in &checked.violations {
-        println!("{violation}");
+        print_line(&violation.to_string())?;
     }
     let (count, members) = (checked.violations.len(), listings.len());
-    println!(
+    print_line(&format!(
         "{} ACKs, {} standing promises on {members} members: {count} violations",
         checked.acks, checked.promises
-    );
+    ))?;
     Ok(if count == 0 { ExitCode::SUCCESS } else { ExitCode::from(1) })
 }
