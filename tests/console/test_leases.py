@@ -52,6 +52,22 @@ def test_a_long_list_is_paged_sorted_and_exported(browser, own_site):
     )
 
 
+@pytest.mark.parametrize(
+    ("parameter", "kind"), [("kind", "address"), ("kind", "prefix"), ("subnet", "address")]
+)
+def test_ipv6_lists_are_exported_with_ipv6_columns(console, site, parameter, kind):
+    lease = stored(site, getattr(site.samples.router6, kind))
+    console.open(f"leases?{parameter}={lease[parameter]}")
+    until(lambda: console.column("Leases", "Address"), "the leases")
+    rows = csv.DictReader(console.download().splitlines())
+    assert ",".join(rows.fieldnames) == (
+        "Address or prefix,VPN (VRF),Host name,MAC,DUID,Remote ID,Expires,State,Subnet,"
+        "Prefix pool,IAID,Link address,Interface ID"
+    )
+    [row] = [row for row in rows if row["Address or prefix"] == lease["address"]]
+    assert (row["DUID"], row["Link address"]) == (lease["duid"], lease["relay"])
+
+
 def test_the_lease_page_describes_the_client(console, site):
     neighbour = site.client(remote_id="switch-4").lease()
     console.open(f"lease?ip={site.samples.printer.address}")

@@ -32,7 +32,7 @@ const TYPING_PAUSE_MS = 250;
  * @property {string} [placeholder]
  * @property {boolean} [searchable] false if the API cannot filter by text
  * @property {Array<{name: string, label: string, choices: import("./form.js").Choices}>} [filters] the default choice has the value ""
- * @property {Column<Row>[]} [exportColumns]
+ * @property {Column<Row>[] | ((filters: Record<string, string | undefined>) => Column<Row>[])} [exportColumns]
  * @property {Page<Row>} [firstPage] saves a request if the caller has loaded it, unfiltered and unsorted
  * @property {boolean} [stacked]
  * @property {number} [pageSize]
@@ -150,7 +150,8 @@ export class List {
       exportColumns = columns.filter(({ value }) => value),
     } = this.#options;
     const [query, filters] = [this.#query, this.#filters];
-    const parts = [new Blob([csvLine(exportColumns.map(({ title }) => title))])];
+    const layout = Array.isArray(exportColumns) ? exportColumns : exportColumns(filters);
+    const parts = [new Blob([csvLine(layout.map(({ title }) => title))])];
     let exported = 0;
     /** @type {string | undefined} */
     let after;
@@ -161,9 +162,7 @@ export class List {
         this.#view.signal,
       );
       parts.push(
-        new Blob(
-          page.items.map((item) => csvLine(exportColumns.map(({ value }) => value?.(item)))),
-        ),
+        new Blob(page.items.map((item) => csvLine(layout.map(({ value }) => value?.(item))))),
       );
       exported += page.items.length;
       after = page.next ?? undefined;

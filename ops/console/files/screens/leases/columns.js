@@ -142,3 +142,23 @@ export const EXPORT_COLUMNS = [
   { title: "IAID", value: (lease) => lease.iaid },
   { title: "Prefix pool", value: (lease) => lease.prefix_pool },
 ];
+
+/**
+ * For lists that contain only IPv6 leases. This layout is also that of 0.2.0.
+ * @type {Column[]}
+ */
+export const EXPORT_COLUMNS6 = [
+  { ...ADDRESS, title: "Address or prefix" },
+  { title: "VPN (VRF)", value: (lease) => lease.vpn },
+  { ...HOSTNAME, title: "Host name" },
+  { title: "MAC", value: (lease) => lease.mac },
+  { title: "DUID", value: (lease) => lease.duid },
+  { title: "Remote ID", value: (lease) => lease.remote_id },
+  EXPIRES,
+  STATE,
+  SUBNET,
+  { title: "Prefix pool", value: (lease) => lease.prefix_pool },
+  { title: "IAID", value: (lease) => lease.iaid },
+  { title: "Link address", value: (lease) => lease.relay },
+  { title: "Interface ID", value: (lease) => lease.circuit_id },
+];

@@ -4,7 +4,7 @@ import { List } from "../../components/list.js";
 import { LocalList } from "../../components/local-list.js";
 import { emptyState } from "../../components/states.js";
 import { api } from "../../lib/api.js";
-import { COLUMNS, EXPORT_COLUMNS, SUBNET, VENDOR } from "./columns.js";
+import { COLUMNS, EXPORT_COLUMNS, EXPORT_COLUMNS6, SUBNET, VENDOR } from "./columns.js";
 import { leaseKey } from "./model.js";
 
 const KINDS = /** @type {const} */ ([
@@ -55,12 +55,15 @@ const SHARED = {
 export function leaseList(view, { key, subnet, prefix_pool, vpn, text, firstPage }) {
   const scope = { subnet, prefix_pool, vpn: subnet ? (vpn ?? "") : vpn };
   const hasOneKind = prefix_pool || subnet?.includes(".");
+  const isIpv6 = prefix_pool || subnet?.includes(":");
   return new List(view, {
     ...SHARED,
     label: "Leases",
     key,
     firstPage,
     columns: COLUMNS.filter((column) => !subnet || column !== SUBNET),
+    exportColumns: ({ kind }) =>
+      isIpv6 || kind === "ipv6" || kind === "prefix" ? EXPORT_COLUMNS6 : EXPORT_COLUMNS,
     filters: [...(hasOneKind ? [] : [KIND_FILTER]), ...(text ? [] : [STATE_FILTER])],
     load(page, filters, signal) {
       const query = {
