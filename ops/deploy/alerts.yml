@@ -309,7 +309,7 @@ groups:
             {{- if eq $i 0 }}: {{ else if lt $i 10 }}, {{ else if eq $i 10 }} and more{{ end }}
             {{- if lt $i 10 }}{{ $full.Labels.subnet }}{{ with $full.Labels.vpn }} in VPN {{ . }}{{ end }}{{ end }}
             {{- end }}
-          action: "Run `leasehold why` to list the affected clients, and add a pool to their subnet."
+          action: "Run `leasehold status` to identify the exhausted pools, and add a pool."
           description: "New DHCPv4 clients in the affected subnets cannot get a lease. Existing leases can still be renewed."
           page: docs/operate/monitoring.md#leaseholdnoaddress
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnoaddress

@@ -183,7 +183,7 @@ tests:
           - exp_labels: { severity: critical, cluster: a }
             exp_annotations:
               summary: "Clients cannot get an address because their pools are exhausted: 10.1.0.0/24, 10.2.0.0/24 in VPN blue"
-              action: "Run `leasehold why` to list the affected clients, and add a pool to their subnet."
+              action: "Run `leasehold status` to identify the exhausted pools, and add a pool."
               description: "New DHCPv4 clients in the affected subnets cannot get a lease. Existing leases can still be renewed."
               page: docs/operate/monitoring.md#leaseholdnoaddress
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnoaddress

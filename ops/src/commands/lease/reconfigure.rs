@@ -34,8 +34,8 @@ pub(super) fn run(Arguments { ip, subnet, vpn, target }: &Arguments) -> Result<(
         );
         start(*ip)?;
         println!(
-            "Sending a Reconfigure message. Run `leasehold why` to check whether the client has \
-             renewed."
+            "Sending a Reconfigure message. Run `leasehold why --ip ADDRESS` to check whether the \
+             client has renewed."
         );
         return Ok(());
     }
