@@ -37,7 +37,7 @@ DIFFERENCES = [
     Difference("a message from a link that has no subnet", {"relay: unknown link"}),
     Difference("a Renew or Rebind with only an IA_TA", {"IA_TA + no IA"}),
     Difference("more than 9 levels of relay encapsulation", {"12 relay agents"}),
-    Difference("more than 8,192 octets", {"option of 9,000 octets", "relay: option of 9,000 octets"}),
+    Difference("more than 4,096 octets", {"option of 9,000 octets", "relay: option of 9,000 octets"}),
     Difference("more than 1,000 octets of relay headers and identifiers", {"relay: Interface-Id of 1,100 octets"}),
     Difference("more IAs than the limit", {"20 IA_NAs", "8 IA_PDs + additional IA_PD"}, is_answered=True),
     Difference("many clients with the same Remote-ID and Interface-Id", {"relay: shared Remote-ID"}, is_answered=True),
