@@ -59,23 +59,55 @@ pub const REQUEST_LEN_MAX: usize = 4096;
 /// Promises that wait for their outcome, at most. Further requests are dropped as `overloaded`.
 pub const PROMISES_IN_FLIGHT_MAX: usize = 65_536;
 
-/// With more promises that wait for their outcome, DHCPDISCOVERs are dropped.
+/// With more promises that wait for their outcome, no DHCPDISCOVER or Solicit is served.
 pub const PROMISES_BACKLOG: usize = 16_384;
 
-/// After full batches for this long, DHCPDISCOVERs are dropped while the socket is half full.
-pub const BACKLOG_AFTER: Duration = Duration::from_millis(100);
+/// While messages wait longer than this in a socket, DHCPDISCOVERs and Solicits are deferred.
+pub const SOCKET_DELAY_TARGET: Duration = Duration::from_millis(40);
 
-/// In a backlog, a DHCPDISCOVER that has waited for longer is dropped. Its DHCPREQUEST would wait as
-/// long again.
-pub const DISCOVER_AGE_MAX: Duration = Duration::from_secs(1);
+/// While promises queue for longer than this, DHCPDISCOVERs and Solicits are deferred.
+pub const COMMIT_DELAY_TARGET: Duration = Duration::from_millis(50);
+
+/// Promises in flight that never count as a queue, however slow commits are.
+pub const COMMIT_WINDOW_MIN: usize = 128;
+
+/// The fastest commit in this time is a sample of the latency of disks and network.
+pub const BASE_LATENCY_PERIOD: Duration = Duration::from_millis(400);
+
+/// Under load, the estimate of that latency rises only if a sample exceeds it by more than this.
+pub const BASE_LATENCY_STEP: Duration = Duration::from_millis(100);
+
+/// Octets of deferred messages per receiving thread, at most: about 35,000 DHCPDISCOVERs.
+pub const DEFERRED_LEN_MAX: usize = 12 << 20;
+
+/// A thread with deferred messages pauses for this time when it has less than a batch of work.
+pub const DEFERRED_CHECK_EVERY: Duration = Duration::from_millis(4);
+
+/// Deferred messages are served at a rate that would fill the commit window in this time.
+pub const CATCH_UP_PERIOD: Duration = Duration::from_millis(10);
+
+/// Deferred messages that a thread serves in that time even if the commit window is full.
+pub const CATCH_UP_SEARCHES_MIN: usize = 2;
+
+/// During congestion, one DHCPDISCOVER or Solicit is served for this number of other messages.
+pub const MESSAGES_PER_SEARCH: usize = 2;
 
 /// In a backlog, a message that has waited for longer is dropped. Clients repeat theirs after 3 to
 /// 5 s (RFC 2131 section 4.1).
 pub const MESSAGE_AGE_MAX: Duration = Duration::from_secs(3);
 
-/// The messages that arrive in this time after a backlog begins count as a burst. Its DHCPDISCOVERs
-/// may wait as long as other messages.
+/// If the queue of deferred messages still grows after this time, the overload is sustained.
 pub const BURST_DURATION: Duration = Duration::from_secs(2);
+
+/// In a burst, a deferred message of this age is served despite congestion, before its client
+/// retransmits it.
+pub const BURST_WAIT_MAX: Duration = Duration::from_millis(2_500);
+
+/// In a sustained overload, a deferred message of this age is dropped.
+pub const OVERLOAD_WAIT_MAX: Duration = Duration::from_millis(80);
+
+/// A sustained overload ends after this time without a drop.
+pub const OVERLOAD_ENDS_AFTER: Duration = Duration::from_secs(1);
 
 /// The replies after which the send buffer of a socket is checked. If it is more than half full,
 /// replies that would wait for ARP are dropped.

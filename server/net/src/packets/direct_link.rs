@@ -165,9 +165,10 @@ impl<F: Family> DirectLink<F> {
         }
     }
 
-    /// Waits for a frame, at most [`STOP_CHECK_EVERY`]. Then receives all that have arrived.
+    /// Receives the frames that have arrived. It may wait [`STOP_CHECK_EVERY`] for the first.
     pub(crate) fn receive(
         &self,
+        may_wait: bool,
         buffers: &mut [Buffer],
         received: &mut Vec<ReceivedDatagram<F>>,
         counters: &mut ThreadCounters<F>,
@@ -175,13 +176,15 @@ impl<F: Family> DirectLink<F> {
         received.clear();
         let open = self.open.read().clone();
         let Some(open) = open else {
-            thread::sleep(STOP_CHECK_EVERY);
+            if may_wait {
+                thread::sleep(STOP_CHECK_EVERY);
+            }
             return;
         };
         // Read after the wait, during which an interface may have appeared.
         let served = LazyCell::new(|| self.interfaces());
         for (number, buffer) in buffers.iter_mut().enumerate() {
-            match open.socket.receive_frame(buffer, number == 0) {
+            match open.socket.receive_frame(buffer, may_wait && number == 0) {
                 // A pattern's socket also receives from interfaces that do not match it.
                 Ok((_, sender)) if !served.addresses.contains_key(&sender.interface) => {}
                 Ok((len, _)) if len > buffer.len() => {

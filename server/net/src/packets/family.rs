@@ -75,6 +75,9 @@ pub(crate) trait Family: Copy + Debug + Default + Send + Sync + 'static {
         reply: &[u8],
     ) -> bool;
 
+    /// True if the datagram is a DHCPDISCOVER or a Solicit.
+    fn is_search(datagram: &[u8]) -> bool;
+
     /// Decides about a batch of datagrams.
     fn dispatch<'b, P: LeaseBackend>(
         dispatcher: &Dispatcher<P, Self>,

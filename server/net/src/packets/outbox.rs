@@ -2,6 +2,7 @@
 
 use crate::packets::family::Family;
 use crate::packets::local_address::LocalAddress;
+use crate::packets::overload::Footprint;
 use crate::packets::sockets::ReplyRoute;
 use server_link::EthernetAddress;
 use std::ops::Range;
@@ -18,6 +19,32 @@ pub(crate) struct Datagram<'b, F: Family> {
     pub(crate) hardware: Option<EthernetAddress>,
     /// How often it was processed before. That happens after each probe, and after a refusal.
     pub(crate) passes: u8,
+}
+
+/// A copy of a datagram that has not been processed yet.
+pub(crate) struct OwnedDatagram<F: Family> {
+    octets: Box<[u8]>,
+    source: F::Address,
+    local: Option<LocalAddress>,
+    hardware: Option<EthernetAddress>,
+}
+
+impl<F: Family> OwnedDatagram<F> {
+    pub(crate) fn new(datagram: &Datagram<'_, F>) -> Self {
+        let Datagram { octets, source, local, hardware, .. } = *datagram;
+        OwnedDatagram { octets: octets.into(), source, local, hardware }
+    }
+
+    pub(crate) fn borrowed(&self) -> Datagram<'_, F> {
+        let OwnedDatagram { ref octets, source, local, hardware } = *self;
+        Datagram { octets, source, local, hardware, passes: 0 }
+    }
+}
+
+impl<F: Family> Footprint for OwnedDatagram<F> {
+    fn footprint(&self) -> usize {
+        size_of::<Self>() + self.octets.len()
+    }
 }
 
 /// Encoded replies with their addresses. It is used again for every batch.

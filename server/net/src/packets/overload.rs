@@ -1,84 +1,159 @@
-//! Decides which messages are dropped when a thread gets more than it can serve.
+//! Admission control: decides when a receiving thread starts new exchanges.
 //!
-//! A full socket drops messages at random, so most exchanges lose one of their two, and the work for
-//! the other is wasted. Dropping DHCPDISCOVERs and Solicits early costs less, and leaves room for
-//! the messages of clients that have a lease or an offer.
+//! An exchange waits in two queues: the socket, and the promises in flight ([`CommitWindow`]). While
+//! either delays messages by more than its target, *searches* (DHCPDISCOVERs and Solicits) move to
+//! a third queue ([`Deferred`]), and all other messages overtake them. Deferring loses no client, so
+//! it can begin at once. Searches are dropped only when the overload has proved to be sustained.
+//!
+//! Nothing here reads a clock or a socket. docs/reference/overload.md describes the effects.
+
+mod commit_window;
+mod deferred;
+#[cfg(test)]
+mod model;
+#[cfg(test)]
+mod tests;
 
 use crate::limits::{
-    BACKLOG_AFTER, BURST_DURATION, DISCOVER_AGE_MAX, MESSAGE_AGE_MAX, PROMISES_BACKLOG,
+    BATCH_LEN_MAX, CATCH_UP_PERIOD, CATCH_UP_SEARCHES_MIN, MESSAGE_AGE_MAX, MESSAGES_PER_SEARCH,
+    OVERLOAD_ENDS_AFTER, PROMISES_BACKLOG, SOCKET_DELAY_TARGET,
 };
 use crate::packets::origin::Purpose;
+pub(crate) use commit_window::CommitWindow;
+use deferred::Deferred;
+pub(crate) use deferred::{Footprint, Search};
 use server_link::Queue;
 use server_rules::DropReason;
 use std::time::{Duration, Instant};
 
-/// The backlog of one receiving thread.
-#[derive(Debug, Default)]
-pub(crate) struct Overload {
-    /// Since when every batch was full.
-    busy_since: Option<Instant>,
-    /// The least time for which the messages of this batch have waited.
-    age: Duration,
-    has_backlog: bool,
+/// The state of both queues when a batch was received.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Load {
+    /// All zeros unless the batch was full.
+    pub(crate) socket: Queue,
+    /// Promises without an outcome, and replies that wait for room in a socket.
+    pub(crate) pending: usize,
+    /// See [`CommitWindow::room`].
+    pub(crate) room: usize,
 }
 
-impl Overload {
-    /// Starts a batch. `queue` is the state of the socket after a full batch, and `None` after any
-    /// other. `promises` wait for their outcome.
-    pub(crate) fn begin(&mut self, queue: Option<Queue>, promises: usize, now: Instant) {
-        self.busy_since = queue.map(|_| self.busy_since.unwrap_or(now));
-        let queue = queue.unwrap_or_default();
-        // A burst that fits into the buffer is served whole.
-        let is_filling = queue.used > queue.capacity / 2
-            && self.busy_since.is_some_and(|since| now - since >= BACKLOG_AFTER);
-        let is_late = queue.age > DISCOVER_AGE_MAX
-            && self.busy_since.is_some_and(|since| now - since > queue.age + BURST_DURATION);
-        self.age = queue.age;
-        self.has_backlog = is_filling || is_late || promises > PROMISES_BACKLOG;
+impl Load {
+    /// True if a queue may soon overflow, and lose messages of any type.
+    fn is_critical(&self) -> bool {
+        self.socket.used > self.socket.capacity / 2 || self.pending > PROMISES_BACKLOG
     }
 
+    fn is_congested(&self) -> bool {
+        self.room == 0 || self.socket.age > SOCKET_DELAY_TARGET || self.is_critical()
+    }
+
+    /// Returns the messages to drop from the received batch.
+    pub(crate) fn shedding(&self) -> Shedding {
+        if self.socket.age > MESSAGE_AGE_MAX { Shedding::Retransmitted } else { Shedding::Nothing }
+    }
+}
+
+/// The messages of a batch that are dropped. They are still counted, and recorded for
+/// `leasehold why`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Shedding {
+    #[default]
+    Nothing,
+    Searches,
+    /// The types that clients retransmit, which excludes DHCPRELEASE and DHCPDECLINE.
+    Retransmitted,
+}
+
+impl Shedding {
     /// # Errors
-    /// The message must be dropped. Clients do not repeat a DHCPRELEASE or a DHCPDECLINE, so these
-    /// never are.
-    pub(crate) fn admit(&self, purpose: impl Into<Purpose>) -> Result<(), DropReason> {
-        match purpose.into() {
-            Purpose::Search | Purpose::Lease | Purpose::Information
-                if self.age > MESSAGE_AGE_MAX =>
-            {
+    /// The message must be dropped.
+    pub(crate) fn admit(self, purpose: impl Into<Purpose>) -> Result<(), DropReason> {
+        match (self, purpose.into()) {
+            (Shedding::Searches, Purpose::Search) => Err(DropReason::Backlog),
+            (Shedding::Retransmitted, Purpose::Search | Purpose::Lease | Purpose::Information) => {
                 Err(DropReason::TooOld)
             }
-            Purpose::Search if self.has_backlog => Err(DropReason::Backlog),
             _ => Ok(()),
         }
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use server_wire::MessageType;
+/// The deferred searches whose wait is over.
+pub(crate) struct Released<T> {
+    pub(crate) admitted: Vec<Search<T>>,
+    pub(crate) shed: Vec<Search<T>>,
+}
 
-    #[test]
-    fn begun_exchanges_come_first_and_nothing_is_answered_after_its_repetition() {
-        use DropReason::{Backlog, TooOld};
-        let (mut overload, start) = (Overload::default(), Instant::now());
-        let queue = |used, age_millis| {
-            Some(Queue { used, capacity: 100, drops: 0, age: Duration::from_millis(age_millis) })
-        };
-        let batches = [
-            (0, queue(99, 10), 0, Ok(()), Ok(())),
-            (200, queue(99, 10), 0, Err(Backlog), Ok(())),
-            (210, queue(40, 10), 0, Ok(()), Ok(())),
-            (2_000, queue(40, 1_500), 0, Ok(()), Ok(())),
-            (4_000, queue(40, 1_500), 0, Err(Backlog), Ok(())),
-            (4_010, queue(40, 3_500), 0, Err(TooOld), Err(TooOld)),
-            (4_020, None, PROMISES_BACKLOG + 1, Err(Backlog), Ok(())),
-            (4_030, queue(99, 10), 0, Ok(()), Ok(())),
-        ];
-        for (millis, queue, promises, discover, request) in batches {
-            overload.begin(queue, promises, start + Duration::from_millis(millis));
-            let types = [MessageType::Discover, MessageType::Request, MessageType::Release];
-            assert_eq!(types.map(|it| overload.admit(it)), [discover, request, Ok(())], "{millis}");
+impl<T> Released<T> {
+    /// True if more searches may be due at once.
+    pub(crate) fn has_full_batch(&self) -> bool {
+        self.admitted.len().max(self.shed.len()) >= BATCH_LEN_MAX
+    }
+}
+
+/// The admission control of one receiving thread. `T` is the copy of a search.
+pub(crate) struct Admission<T> {
+    deferred: Deferred<T>,
+    /// The fraction of a search that earlier batches have earned but not used.
+    credit: f64,
+    last_batch_at: Instant,
+    /// Until then, commits count as the bottleneck.
+    paced_until: Instant,
+}
+
+impl<T: Footprint> Admission<T> {
+    pub(crate) fn new(now: Instant) -> Self {
+        let deferred = Deferred::new(now);
+        Admission { deferred, credit: 0.0, last_batch_at: now, paced_until: now }
+    }
+
+    /// True if [`Admission::schedule`] must be called even if nothing is received.
+    pub(crate) fn has_deferred(&self) -> bool {
+        !self.deferred.is_empty()
+    }
+
+    /// Removes the searches that must wait from a received batch. `copy_search` returns `None` for
+    /// other messages, and is called only during congestion.
+    pub(crate) fn schedule<M>(
+        &mut self,
+        batch: &mut Vec<M>,
+        copy_search: impl Fn(&M) -> Option<T>,
+        load: Load,
+        now: Instant,
+    ) -> Released<T> {
+        let previous_batch_at = std::mem::replace(&mut self.last_batch_at, now);
+        if load.is_congested() && load.shedding() == Shedding::Nothing {
+            let arrived_at = now.checked_sub(load.socket.age).unwrap_or(now);
+            batch.retain(|received| {
+                let Some(message) = copy_search(received) else { return true };
+                self.deferred.push(Search { message, arrived_at }, now);
+                false
+            });
+        }
+        if load.room == 0 {
+            self.paced_until = now + OVERLOAD_ENDS_AFTER;
+        }
+        let shed = self.deferred.shed(load.is_critical(), now);
+        if self.deferred.is_empty() || load.is_critical() {
+            return Released { admitted: Vec::new(), shed };
+        }
+        let credit = self.credit + self.earned(load, batch.len(), now - previous_batch_at, now);
+        self.credit = credit.fract();
+        Released { admitted: self.deferred.take(credit as usize, now), shed }
+    }
+
+    /// Returns how many deferred searches may follow a batch of `served` messages.
+    fn earned(&self, load: Load, served: usize, elapsed: Duration, now: Instant) -> f64 {
+        let periods = elapsed.div_duration_f64(CATCH_UP_PERIOD).min(1.0);
+        let paced = |searches: usize| searches.max(CATCH_UP_SEARCHES_MIN) as f64 * periods;
+        if load.is_congested() {
+            // Other messages may be the cause, and must not lock out new clients.
+            paced(0).max(served as f64 / MESSAGES_PER_SEARCH as f64)
+        } else if now < self.paced_until {
+            // An offer takes room in the window only when its request arrives.
+            paced(load.room)
+        } else {
+            BATCH_LEN_MAX as f64
         }
     }
 }

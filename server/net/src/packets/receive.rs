@@ -3,16 +3,16 @@
 use crate::backend::LeaseBackend;
 use crate::leasequery::flood::FloodGuard;
 use crate::limits::{
-    BATCH_LEN_MAX, HOLD_CHECK_EVERY, LATE_PERIOD, PROMISES_BACKLOG, REQUEST_LEN_MAX,
-    STOP_CHECK_EVERY, STOP_WAIT_MAX,
+    BATCH_LEN_MAX, DEFERRED_CHECK_EVERY, HOLD_CHECK_EVERY, LATE_PERIOD, PROMISES_BACKLOG,
+    REQUEST_LEN_MAX, STOP_CHECK_EVERY, STOP_WAIT_MAX,
 };
 use crate::metrics::ThreadCounters;
 use crate::packets::family::Family;
 use crate::packets::limit_events::LimitEvents;
 use crate::packets::local_address::LocalAddress;
 use crate::packets::observations::Observations;
-use crate::packets::outbox::{Datagram, Outbox};
-use crate::packets::overload::Overload;
+use crate::packets::outbox::{Datagram, Outbox, OwnedDatagram};
+use crate::packets::overload::{Admission, Load, Released, Shedding};
 use crate::packets::rate::RateGuard;
 use crate::packets::second_decision::SecondDecisions;
 use crate::packets::service::Service;
@@ -22,7 +22,7 @@ use crate::targets;
 use parking_lot::Mutex;
 use replication_ledger::Command;
 use replication_member::Observation;
-use server_link::EthernetAddress;
+use server_link::{EthernetAddress, Queue};
 use server_rules::DropReason;
 use server_rules::coverage::PathMessage;
 use std::ops::Range;
@@ -45,6 +45,18 @@ pub(crate) struct ReceivedDatagram<F: Family> {
     pub(crate) local: Option<LocalAddress>,
     /// The sender of its frame, on a direct link.
     pub(crate) hardware: Option<EthernetAddress>,
+}
+
+impl<F: Family> ReceivedDatagram<F> {
+    fn within<'b>(&self, buffers: &'b [Buffer]) -> Datagram<'b, F> {
+        let ReceivedDatagram { buffer, ref octets, source, local, hardware } = *self;
+        Datagram { octets: &buffers[buffer][octets.clone()], source, local, hardware, passes: 0 }
+    }
+
+    fn copy_if_search(&self, buffers: &[Buffer]) -> Option<OwnedDatagram<F>> {
+        let datagram = self.within(buffers);
+        F::is_search(datagram.octets).then(|| OwnedDatagram::new(&datagram))
+    }
 }
 
 /// The replies and commands that follow from a batch of datagrams.
@@ -71,14 +83,14 @@ pub(crate) struct BatchOutput<F: Family> {
     pub(crate) limit_events: LimitEvents,
     /// Keeps its state from batch to batch.
     pub(crate) observations: Observations,
-    /// Keeps its state from batch to batch.
-    pub(crate) overload: Overload,
+    /// It is set before each batch.
+    pub(crate) shedding: Shedding,
 }
 
 impl<F: Family> Default for BatchOutput<F> {
     fn default() -> Self {
         let (outbox, commands, standing, pending, recent) = Default::default();
-        let (flood, rates, limit_events, observations, overload) = Default::default();
+        let (flood, rates, limit_events, observations, shedding) = Default::default();
         BatchOutput {
             outbox,
             commands,
@@ -91,7 +103,7 @@ impl<F: Family> Default for BatchOutput<F> {
             rates,
             limit_events,
             observations,
-            overload,
+            shedding,
         }
     }
 }
@@ -149,10 +161,12 @@ pub(crate) fn receive<P: LeaseBackend, F: Family>(
     let mut headers = dispatcher.sockets.headers(socket_id);
     let (mut drops, mut drops_read_at) = (0, Instant::now());
     let mut late_until = Instant::now();
+    let mut admission = Admission::new(Instant::now());
     while !stop.load(Ordering::Acquire) {
         dispatcher.sockets.receive(
             socket_id,
             &mut headers,
+            !admission.has_deferred(),
             &mut buffers,
             &mut received,
             &mut counters,
@@ -169,9 +183,7 @@ pub(crate) fn receive<P: LeaseBackend, F: Family>(
             }
             (drops, drops_read_at) = (queue.drops, received_at);
         }
-        let promises = dispatcher.service.promises_in_flight();
-        output.overload.begin(queue.filter(|_| is_full), promises, received_at);
-        if received.is_empty() {
+        if received.is_empty() && !admission.has_deferred() {
             counters.flush();
             F::remember(&dispatcher.service, &mut output.recent);
             continue;
@@ -180,20 +192,49 @@ pub(crate) fn receive<P: LeaseBackend, F: Family>(
         if hold(&dispatcher.service.backend, stop) {
             late_until = Instant::now() + LATE_PERIOD;
         }
-        output.is_late = received_at < late_until;
-        let datagrams = received.iter().map(|datagram| Datagram {
-            octets: &buffers[datagram.buffer][datagram.octets.clone()],
-            source: datagram.source,
-            local: datagram.local,
-            hardware: datagram.hardware,
-            passes: 0,
-        });
-        serve_batch(dispatcher, socket_id, datagrams, received_at, &mut output, &mut counters);
+        output.flood.begin(received.len());
+        let load = load(&dispatcher.service, queue.filter(|_| is_full), received_at);
+        let copy_search = |it: &ReceivedDatagram<F>| it.copy_if_search(&buffers);
+        let released = admission.schedule(&mut received, copy_search, load, received_at);
+        if !received.is_empty() {
+            (output.is_late, output.shedding) = (received_at < late_until, load.shedding());
+            let datagrams = received.iter().map(|datagram| datagram.within(&buffers));
+            serve_batch(dispatcher, socket_id, datagrams, received_at, &mut output, &mut counters);
+        }
+        serve_released(dispatcher, socket_id, &released, late_until, &mut output, &mut counters);
+        // Larger batches cost less per message, here and in the log.
+        if admission.has_deferred() && !is_full && !released.has_full_batch() {
+            std::thread::sleep(DEFERRED_CHECK_EVERY);
+        }
     }
     // The sockets stay open for the replies whose outcomes are pending.
     let give_up_at = Instant::now() + STOP_WAIT_MAX;
     while dispatcher.service.promises_in_flight() > 0 && Instant::now() < give_up_at {
         std::thread::sleep(STOP_CHECK_EVERY);
+    }
+}
+
+fn load(service: &Service<impl LeaseBackend>, socket: Option<Queue>, now: Instant) -> Load {
+    let room = service.commit_window.lock().room(now);
+    Load { socket: socket.unwrap_or_default(), pending: service.promises_in_flight(), room }
+}
+
+/// Serves or drops messages that were deferred.
+fn serve_released<P: LeaseBackend, F: Family>(
+    dispatcher: &Arc<Dispatcher<P, F>>,
+    socket_id: SocketId,
+    Released { admitted, shed }: &Released<OwnedDatagram<F>>,
+    late_until: Instant,
+    output: &mut BatchOutput<F>,
+    counters: &mut ThreadCounters<F>,
+) {
+    for (searches, shedding) in [(admitted, Shedding::Nothing), (shed, Shedding::Searches)] {
+        for batch in searches.chunks(BATCH_LEN_MAX) {
+            output.is_late = batch.iter().any(|search| search.arrived_at < late_until);
+            output.shedding = shedding;
+            let datagrams = batch.iter().map(|search| search.message.borrowed());
+            serve_batch(dispatcher, socket_id, datagrams, Instant::now(), output, counters);
+        }
     }
 }
 
@@ -209,7 +250,6 @@ pub(crate) fn serve_batch<'b, P: LeaseBackend, F: Family>(
 ) {
     let Dispatcher { service, sockets, .. } = &**dispatcher;
     let count = datagrams.len();
-    output.flood.begin(count);
     output.rates.begin(Instant::now());
     // A message that causes a panic must not end the thread. Its batch is dropped, and the clients
     // repeat their messages.
@@ -252,11 +292,17 @@ fn propose<P: LeaseBackend, F: Family>(
     let (commands, pending) = (output.commands.split_off(0), F::take(&mut output.pending));
     let (commands_len, standing) = (commands.len(), output.standing);
     service.add_pending(commands_len);
-    let dispatcher = Arc::downgrade(dispatcher);
+    service.commit_window.lock().proposed(commands_len);
+    let (dispatcher, proposed_at) = (Arc::downgrade(dispatcher), Instant::now());
     let done = move |outcomes| {
         let batch = Completed { socket_id, standing, pending, commands_len, outcomes, received_at };
         // If the packet path has stopped, the replies are dropped.
         if let Some(dispatcher) = dispatcher.upgrade() {
+            let window = &dispatcher.service.commit_window;
+            match batch.outcomes.iter().any(Result::is_ok) {
+                true => window.lock().committed(commands_len, proposed_at, Instant::now()),
+                false => window.lock().failed(commands_len),
+            }
             transmit(dispatcher, batch);
         }
     };

@@ -3,6 +3,7 @@
 use crate::backend::LeaseBackend;
 use crate::health::SocketHealth;
 use crate::limits::PROMISES_IN_FLIGHT_MAX;
+use crate::packets::overload::CommitWindow;
 use crate::packets::rate::Rates;
 use crate::recent::RecentClientTable;
 use crate::v4::prober::Prober;
@@ -68,6 +69,8 @@ pub struct Service<P> {
     index: RwLock<Arc<NetworkIndex>>,
     pending_count: AtomicUsize,
     pending_gauge: metrics::Gauge,
+    /// No other lock is taken while it is held.
+    pub(crate) commit_window: Mutex<CommitWindow>,
     pub(crate) rates: Rates,
     pub(crate) recent: Arc<RecentClientTable>,
     pub(crate) rates6: Rates,
@@ -98,6 +101,7 @@ impl<P: LeaseBackend> Service<P> {
             index,
             pending_count: AtomicUsize::new(0),
             pending_gauge: metrics::gauge!("leasehold_dhcp_acks_pending"),
+            commit_window: Mutex::default(),
             rates: Rates::default(),
             recent: Arc::default(),
             rates6: Rates::default(),

@@ -84,19 +84,24 @@ impl<F: Family> Sockets<F> {
         }
     }
 
-    /// Waits for a datagram, at most [`STOP_CHECK_EVERY`](crate::limits::STOP_CHECK_EVERY). Then
-    /// receives all that have arrived.
+    /// Receives the datagrams that have arrived. It may wait
+    /// [`STOP_CHECK_EVERY`](crate::limits::STOP_CHECK_EVERY) for the first.
     pub(crate) fn receive(
         &self,
         socket_id: SocketId,
         headers: &mut DatagramHeaders<F>,
+        may_wait: bool,
         buffers: &mut [Buffer],
         received: &mut Vec<ReceivedDatagram<F>>,
         counters: &mut ThreadCounters<F>,
     ) {
         match socket_id {
-            SocketId::Udp(number) => self.udp[number].receive(headers, buffers, received, counters),
-            SocketId::Link(number) => self.links[number].receive(buffers, received, counters),
+            SocketId::Udp(number) => {
+                self.udp[number].receive(headers, may_wait, buffers, received, counters)
+            }
+            SocketId::Link(number) => {
+                self.links[number].receive(may_wait, buffers, received, counters)
+            }
         }
     }
 

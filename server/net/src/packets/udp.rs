@@ -90,10 +90,11 @@ impl<F: Family> UdpEndpoint<F> {
         Queue::of(self.socket.as_fd())
     }
 
-    /// Waits for a datagram, at most [`STOP_CHECK_EVERY`]. Then receives all that have arrived.
+    /// Receives the datagrams that have arrived. It may wait [`STOP_CHECK_EVERY`] for the first.
     pub(crate) fn receive(
         &self,
         headers: &mut DatagramHeaders<F>,
+        may_wait: bool,
         buffers: &mut [Buffer],
         received: &mut Vec<ReceivedDatagram<F>>,
         counters: &mut ThreadCounters<F>,
@@ -101,8 +102,8 @@ impl<F: Family> UdpEndpoint<F> {
         received.clear();
         let mut slices: Vec<[IoSliceMut<'_>; 1]> =
             buffers.iter_mut().map(|buffer| [IoSliceMut::new(buffer)]).collect();
-        let (fd, flags) = (self.socket.as_raw_fd(), MsgFlags::MSG_WAITFORONE);
-        let results = match recvmmsg(fd, headers, &mut slices, flags, None) {
+        let flags = if may_wait { MsgFlags::MSG_WAITFORONE } else { MsgFlags::MSG_DONTWAIT };
+        let results = match recvmmsg(self.socket.as_raw_fd(), headers, &mut slices, flags, None) {
             Ok(results) => results,
             Err(Errno::EAGAIN | Errno::EINTR) => return,
             Err(error) => {

@@ -199,7 +199,7 @@ fn admit(
         // It was counted at its first decision.
     } else if let Some(message_type) = message_type {
         counters.received(Some(message_type));
-        output.overload.admit(message_type)?;
+        output.shedding.admit(message_type)?;
         output.flood.admit(message_type, message.header.giaddr)?;
     } else if message.is_bootp() {
         counters.received(None);

@@ -14,9 +14,12 @@ use nix::sys::socket::SockaddrIn;
 use server_link::frame::{self, UdpDatagram};
 use server_link::{Interface, LinkAddress, Neighbours, Wanted};
 use server_rules::{ClientMessage, ParsedMessage};
-use server_wire::{BOOTP_PORT_SERVER, MessageType};
+use server_wire::{BOOTP_PORT_SERVER, Message, MessageType, OptionCode};
 use std::io;
 use std::net::{IpAddr, SocketAddrV4};
+
+/// The position of the first option, after the header and the magic cookie (RFC 2131 section 3).
+const OPTIONS_OFFSET: usize = 240;
 
 /// DHCPv4 and BOOTP.
 #[derive(Clone, Copy, Debug, Default)]
@@ -65,6 +68,17 @@ impl Family for Dhcp4 {
     ) -> bool {
         let from = own.iter().find(|own| own.has_beside(*to.ip())).unwrap_or(&own[0]);
         frame::write(packet, SocketAddrV4::new(from.address, BOOTP_PORT_SERVER), to, reply)
+    }
+
+    fn is_search(datagram: &[u8]) -> bool {
+        // Nearly all clients put the message type first, which saves decoding the other options.
+        let message_type = match datagram.get(OPTIONS_OFFSET..) {
+            Some(&[code, 1, number, ..]) if OptionCode(code) == OptionCode::DHCP_MESSAGE_TYPE => {
+                MessageType::from_u8(number)
+            }
+            _ => Message::decode(datagram).ok().and_then(|message| message.message_type()),
+        };
+        Purpose::from(message_type) == Purpose::Search
     }
 
     fn dispatch<'b, P: LeaseBackend>(

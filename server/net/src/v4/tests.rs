@@ -3,7 +3,8 @@
 
 use super::*;
 use crate::fixture::{Cluster, TIMEOUT, now, until};
-use crate::limits::{REQUEST_LEN_MAX, STOP_CHECK_EVERY};
+use crate::limits::{PROMISES_BACKLOG, REQUEST_LEN_MAX, STOP_CHECK_EVERY};
+use crate::packets::family::Family;
 use crate::packets::outbox::Outbox;
 use crate::packets::sockets::{ReplyRoute, SocketId, Sockets};
 use crate::packets::transmit::{Overflow, send_overflow};
@@ -144,6 +145,42 @@ fn a_request_that_a_change_of_the_phase_interrupts_is_answered() {
     fixture.select(1, address);
     fixture.cluster.interrupt();
     assert_eq!(fixture.receive(), (MessageType::Ack, 1, address));
+}
+
+#[test]
+fn a_discover_waits_for_the_end_of_congestion_while_a_request_overtakes_it() {
+    let fixture = Fixture::new();
+    let address = fixture.offer(1);
+    fixture.service.add_pending(PROMISES_BACKLOG + 1);
+    fixture.send(&message(1, 2, &[]));
+    fixture.select(1, address);
+    assert_eq!(fixture.receive(), (MessageType::Ack, 1, address));
+    fixture.service.remove_pending(PROMISES_BACKLOG + 1);
+    assert!(matches!(fixture.receive(), (MessageType::Offer, 2, _)));
+}
+
+#[test]
+fn a_discover_is_recognized_wherever_its_type_is() {
+    for (message_type, is_search) in [(1, true), (3, false), (10, false)] {
+        let first = message(message_type, 1, &[]);
+        let (header, options) = first.split_at(240);
+        let after_hostname = [header, &[12, 1, b'a'], options].concat();
+        let found = [&first, &after_hostname, header].map(Dhcp4::is_search);
+        assert_eq!(found, [is_search, is_search, false]);
+    }
+}
+
+#[test]
+fn a_shed_discover_is_recorded_with_its_reason() {
+    let fixture = Fixture::new();
+    fixture.service.add_pending(PROMISES_BACKLOG + 1);
+    let mut discover = message(1, 1, &[]);
+    discover.resize(REQUEST_LEN_MAX, 0);
+    until(|| {
+        (0..100).for_each(|_| fixture.send(&discover));
+        fixture.service.recent.search(&ClientSearch::Reasons(&["backlog"]), 1).clients.pop()
+    });
+    fixture.service.remove_pending(PROMISES_BACKLOG + 1);
 }
 
 // proves [AV-Q7]

@@ -154,7 +154,7 @@ impl<P: LeaseBackend> Batch<'_, P> {
     fn admit(&mut self, parsed: &ParsedMessage<'_>) -> Result<(), DropReason> {
         let message_type = parsed.packet.message.message_type;
         self.counters.received(message_type.as_str());
-        self.output.overload.admit(message_type)?;
+        self.output.shedding.admit(message_type)?;
         self.output.flood.admit(message_type, parsed.arrival.source)
     }
 

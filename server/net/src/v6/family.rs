@@ -15,7 +15,7 @@ use server_link::frame::UdpDatagram;
 use server_link::{Interface, Neighbours, Wanted, frame6};
 use server_rules::v6::ParsedMessage;
 use server_rules::{ClientMessage, V6};
-use server_wire::v6::{MessageType, PORT_SERVER};
+use server_wire::v6::{MessageType, PORT_SERVER, Packet};
 use std::io;
 use std::net::{IpAddr, Ipv6Addr, SocketAddrV6};
 
@@ -72,6 +72,10 @@ impl Family for Dhcp6 {
     fn write_frame(packet: &mut Vec<u8>, own: &[Ipv6Addr], to: SocketAddrV6, reply: &[u8]) -> bool {
         let from = own[if to.ip().is_unicast_link_local() { own.len() - 1 } else { 0 }];
         frame6::write(packet, SocketAddrV6::new(from, PORT_SERVER, 0, 0), to, reply)
+    }
+
+    fn is_search(datagram: &[u8]) -> bool {
+        matches!(&Packet::decode(datagram), Ok(it) if Purpose::Search == it.message.message_type.into())
     }
 
     fn dispatch<'b, P: LeaseBackend>(

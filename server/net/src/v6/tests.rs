@@ -2,6 +2,8 @@
 
 use crate::backend::OnOutcomes;
 use crate::fixture::{Cluster, TIMEOUT, until};
+use crate::packets::family::Family;
+use crate::v6::Dhcp6;
 use crate::{Listeners, NetConfig, OfferTable, PacketThreads, Rates, Service, run};
 use replication_ledger::{
     AddressPool6, Bind, ClientKey, Command, Details6, Device6, IaType, Identity6, LedgerView,
@@ -36,7 +38,8 @@ impl Fixture {
             Listeners::bind(&NetConfig { listen6, ..NetConfig::default() }).expect("a port");
         let relay = UdpSocket::bind("[::1]:0").expect("loopback");
         relay.set_read_timeout(Some(TIMEOUT)).expect("a timeout");
-        let request = request(link, &cluster.table.read().globals().server_duid());
+        let request =
+            relayed(MessageType::REQUEST, link, &cluster.table.read().globals().server_duid());
         relay.send_to(&request, listeners.addresses6()[0]).expect("loopback takes it");
         let (id, server_identifier) = (MemberId(1), Ipv4Addr::UNSPECIFIED);
         let me = MemberFacts { id, server_identifier, addresses: Vec::new() };
@@ -56,7 +59,7 @@ impl Fixture {
     }
 }
 
-fn request(link: Prefix6, server: &[u8]) -> Vec<u8> {
+fn relayed(message_type: MessageType, link: Prefix6, server: &[u8]) -> Vec<u8> {
     let mut octets = Vec::new();
     let header = RelayHeader {
         message_type: MessageType::RELAY_FORWARD,
@@ -68,7 +71,7 @@ fn request(link: Prefix6, server: &[u8]) -> Vec<u8> {
         layer.relay_header(&header);
         layer.option(OptionCode::RELAY_SOURCE_PORT, &[0, 0]);
         layer.nested(OptionCode::RELAY_MESSAGE, |message| {
-            message.header(MessageType::REQUEST, [0, 0, 1]);
+            message.header(message_type, [0, 0, 1]);
             message.option(OptionCode::CLIENT_ID, b"client");
             message.option(OptionCode::SERVER_ID, server);
             message.option(OptionCode::IA_NA, &[0; 12]);
@@ -76,6 +79,16 @@ fn request(link: Prefix6, server: &[u8]) -> Vec<u8> {
         });
     });
     written.map(|()| octets).expect("room")
+}
+
+#[test]
+fn only_a_solicit_can_be_deferred() {
+    let link = "2001:db8:1::/64".parse().expect("a prefix");
+    let types = [MessageType::SOLICIT, MessageType::REQUEST, MessageType::LEASEQUERY];
+    assert_eq!(
+        types.map(|it| Dhcp6::is_search(&relayed(it, link, b"server"))),
+        [true, false, false]
+    );
 }
 
 #[test]
