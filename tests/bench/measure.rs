@@ -129,6 +129,10 @@ pub(crate) struct Sample {
     pub(crate) done: f64,
     /// Exchanges per second that were completed.
     pub(crate) rate: f64,
+    /// The same without those that were completed after the load had ended.
+    pub(crate) rate_under_load: f64,
+    /// Replies that came after the timeout, or from a second server.
+    pub(crate) extra_replies: f64,
     /// Exchanges per second that were begun.
     pub(crate) offered: f64,
     pub(crate) p50_ms: f64,
@@ -156,6 +160,8 @@ impl Sample {
             measure: Measure::Dora64,
             done: rate,
             rate,
+            rate_under_load: rate,
+            extra_replies: 0.0,
             offered: rate,
             p50_ms: 1.0,
             p99_ms: 1.0,
@@ -208,6 +214,8 @@ pub(crate) fn take_with(
         measure,
         done,
         rate: number("rate"),
+        rate_under_load: number("done_under_load") / number("seconds"),
+        extra_replies: number("extra_replies"),
         offered: number("started") / number("seconds"),
         p50_ms: latency("p50_ms"),
         p99_ms: latency("p99_ms"),

@@ -3,6 +3,9 @@
 //! The speed of the machine changes within seconds. So a round has several turns, each with a peak and
 //! an overload on fresh servers. The generator shares the cores, so it saves CPU time by `--joined`. The
 //! table has the load that it did offer.
+//!
+//! The rate counts only exchanges that were completed during the load. The p99 covers all completed
+//! exchanges, from the onset until the queues have drained.
 
 use std::fmt::Write;
 use std::time::Duration;
@@ -16,6 +19,10 @@ use crate::report::thousands;
 
 /// The turns of a round.
 const TURNS: usize = 3;
+/// The most exchanges that the generator can have in flight.
+const OUTSTANDING_MAX: f64 = 65_535.0;
+/// A client retransmits after this many seconds (RFC 2131 section 4.1).
+const RETRANSMISSION_SECONDS: f64 = 4.0;
 
 /// New clients per second in one round, as the mean of its turns.
 #[derive(Default)]
@@ -25,6 +32,8 @@ struct Round {
     completed: f64,
     /// The latency of the exchanges that were completed under overload.
     p99_ms: f64,
+    /// Replies that no client waited for, as a share of the completed exchanges. The p99 omits them.
+    late: f64,
     /// The CPU time that the generator leaves to the servers, as a share of that at the peak.
     cpu_left: f64,
 }
@@ -35,12 +44,22 @@ pub(crate) struct Overload {
     rounds: Vec<Round>,
 }
 
+/// Returns the generator's arguments for twice the `peak` rate.
+fn twice(peak: f64) -> String {
+    // Over half of the exchanges are dropped, and each occupies the generator until its timeout.
+    let timeout = (OUTSTANDING_MAX / (1.4 * peak)).min(RETRANSMISSION_SECONDS);
+    format!(
+        "--rate {:.0} --outstanding {OUTSTANDING_MAX} --timeout {timeout:.2}s \
+         --linger {RETRANSMISSION_SECONDS}s",
+        2.0 * peak
+    )
+}
+
 pub(crate) fn measure(lab: &Lab, case: &Case, duration: Duration, rounds: u32) -> Result<Overload> {
     let network = large_network(lab, "")?;
     let take = |arguments: &str| {
         let running = lab.start_with(case, &[("NETWORK", &*network)])?;
-        // What is completed after the end of the load does not count.
-        let arguments = format!("--joined --linger 1ms {arguments}");
+        let arguments = format!("--joined {arguments}");
         let arguments: Vec<String> = arguments.split(' ').map(str::to_owned).collect();
         measure::take_with(lab, case, &running, Measure::Dora512, &arguments, duration)
     };
@@ -49,15 +68,14 @@ pub(crate) fn measure(lab: &Lab, case: &Case, duration: Duration, rounds: u32) -
     let round = |_| {
         let mut round = Round::default();
         for _ in 0..TURNS {
-            let peak = take("--outstanding 512")?;
-            // A dropped exchange keeps its place until the timeout, and the places are limited.
-            let twice = 2.0 * peak.rate;
-            let overload = take(&format!("--rate {twice:.0} --outstanding 65535 --timeout 500ms"))?;
+            let peak = take("--outstanding 512 --linger 1ms")?;
+            let overload = take(&twice(peak.rate))?;
+            round.late += overload.extra_replies / overload.done / TURNS as f64;
             round.cpu_left += cores_left(&overload) / cores_left(&peak) / TURNS as f64;
             round.p99_ms += overload.p99_ms / TURNS as f64;
             round.peak += peak.rate / TURNS as f64;
             round.offered += overload.offered / TURNS as f64;
-            round.completed += overload.rate / TURNS as f64;
+            round.completed += overload.rate_under_load / TURNS as f64;
         }
         Ok(round)
     };
@@ -70,14 +88,16 @@ pub(crate) fn table(out: &mut String, measured: &[Overload]) {
         out,
         "### New clients per second under overload\n\n\
          | server | peak | offered, of the peak | completed, of the peak | their p99 ms \
-         | CPU time left by the generator, of that at the peak |\n|---|---:|---:|---:|---:|---:|"
+         | replies after the timeout, of the completed \
+         | CPU time left by the generator, of that at the peak |\n|---|---:|---:|---:|---:|---:|---:|"
     );
     for Overload { case, rounds } in measured {
-        for Round { peak, offered, completed, p99_ms, cpu_left } in rounds {
+        for Round { peak, offered, completed, p99_ms, late, cpu_left } in rounds {
             let (offered, completed, peak) = (offered / peak, completed / peak, thousands(*peak));
             let _ = writeln!(
                 out,
-                "| {case} | {peak} | {offered:.2} | {completed:.2} | {p99_ms:.0} | {cpu_left:.2} |"
+                "| {case} | {peak} | {offered:.2} | {completed:.2} | {p99_ms:.0} | {late:.3} \
+                 | {cpu_left:.2} |"
             );
         }
     }

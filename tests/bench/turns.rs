@@ -176,6 +176,8 @@ fn joined(turns: &[Sample], server_seconds: f64) -> Sample {
     Sample {
         done,
         rate: mean(|turn| turn.rate),
+        rate_under_load: mean(|turn| turn.rate_under_load),
+        extra_replies: sum(|turn| turn.extra_replies),
         offered: mean(|turn| turn.offered),
         p50_ms: mean(|turn| turn.p50_ms),
         p99_ms: mean(|turn| turn.p99_ms),

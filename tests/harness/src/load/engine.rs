@@ -20,6 +20,8 @@ use crate::random::Random;
 
 /// The interval at which the loop searches for overdue exchanges and flushes the ACK file.
 const SCAN_NS: u64 = 5_000_000;
+/// The same with `--joined`, because scanning a full table is expensive.
+const JOINED_SCAN_NS: u64 = 50_000_000;
 
 const SERVER_PORT: u16 = 67;
 
@@ -136,6 +138,7 @@ impl<'a> Engine<'a> {
             let all_begun = count.is_some_and(|count| started >= count);
             if stopped.is_none() && (now >= end || all_begun || stop.load(Ordering::Relaxed)) {
                 stopped = Some(now);
+                self.counters.summary.done_under_load = self.counters.summary.done;
             }
             match stopped {
                 None => self.begin_due(now),
@@ -155,7 +158,7 @@ impl<'a> Engine<'a> {
                 self.overdue(now);
                 self.flush();
                 self.flush_acks()?;
-                next_scan = now + SCAN_NS;
+                next_scan = now + if self.options.joined { JOINED_SCAN_NS } else { SCAN_NS };
             }
             if self.options.progress && now >= next_line {
                 self.line(now);

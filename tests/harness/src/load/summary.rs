@@ -48,6 +48,8 @@ pub struct Summary {
     pub started: u64,
     /// The number of completed exchanges, including releases.
     pub done: u64,
+    /// Those that were completed while new ones were still being started.
+    pub done_under_load: u64,
     /// The number of exchanges completed in a second.
     pub rate: f64,
     /// The number of exchanges without an answer within the timeout. Only without retransmission.
