@@ -15,7 +15,7 @@ pub struct SocketHealth {
     refused: Mutex<Option<RefusedReply>>,
 }
 
-/// The kernel has dropped messages because a socket was full.
+/// Messages were dropped unread, by the kernel or by admission control.
 #[derive(Clone, Copy, Debug)]
 pub struct SocketOverflow {
     /// The time at which that was noticed.
@@ -69,6 +69,11 @@ impl SocketHealth {
     pub(crate) fn overflowed(&self, capacity: u32, at: Instant) {
         let is_buffer_small = capacity as usize / 2 < SOCKET_BUFFER_LEN;
         *self.overflow.lock() = Some(SocketOverflow { at, is_buffer_small });
+    }
+
+    /// Records drops that a larger socket buffer would not have prevented.
+    pub(crate) fn overloaded(&self, at: Instant) {
+        *self.overflow.lock() = Some(SocketOverflow { at, is_buffer_small: false });
     }
 
     pub(crate) fn note_refused(&self, reply: Option<RefusedReply>) {

@@ -106,6 +106,10 @@ pub const BURST_WAIT_MAX: Duration = Duration::from_millis(2_500);
 /// In a sustained overload, a deferred message of this age is dropped.
 pub const OVERLOAD_WAIT_MAX: Duration = Duration::from_millis(80);
 
+/// Dropped DHCPDISCOVERs or Solicits that a thread records for `leasehold why`. The rest are only
+/// counted, because recording them takes CPU time from the clients that can be served.
+pub const RECORDED_DROPS_PER_SECOND: usize = 1_000;
+
 /// A sustained overload ends after this time without a drop.
 pub const OVERLOAD_ENDS_AFTER: Duration = Duration::from_secs(1);
 

@@ -208,6 +208,12 @@ impl<F: Family> ThreadCounters<F> {
         self.drops.add(reason, count);
     }
 
+    /// Counts DHCPDISCOVERs or Solicits that were dropped without being decoded.
+    pub(crate) fn discarded_searches(&mut self, count: u64) {
+        self.received.add(F::search_type(), count);
+        self.drops.add(DropReason::Backlog, count);
+    }
+
     pub(crate) fn not_sent(&mut self, reply: RefusedReply) {
         self.dropped(DropReason::SendFailed);
         self.refused = Some(reply);

@@ -68,7 +68,7 @@ pub(crate) struct Findings {
     pub(super) links6: Vec<(String, String)>,
     /// Addresses of `listen` that the machine does not have.
     pub(super) absent: Vec<IpAddr>,
-    /// The kernel has dropped messages lately.
+    /// Messages were recently dropped unread.
     pub(super) has_overflowed: bool,
     /// That socket has a smaller buffer than the server has requested.
     pub(super) is_buffer_small: bool,

@@ -75,6 +75,9 @@ pub(crate) trait Family: Copy + Debug + Default + Send + Sync + 'static {
         reply: &[u8],
     ) -> bool;
 
+    /// The type of a DHCPDISCOVER or a Solicit.
+    fn search_type() -> Self::MessageType;
+
     /// True if the datagram is a DHCPDISCOVER or a Solicit.
     fn is_search(datagram: &[u8]) -> bool;
 

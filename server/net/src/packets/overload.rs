@@ -16,7 +16,7 @@ mod tests;
 
 use crate::limits::{
     BATCH_LEN_MAX, CATCH_UP_PERIOD, CATCH_UP_SEARCHES_MIN, MESSAGE_AGE_MAX, MESSAGES_PER_SEARCH,
-    OVERLOAD_ENDS_AFTER, PROMISES_BACKLOG, SOCKET_DELAY_TARGET,
+    OVERLOAD_ENDS_AFTER, PROMISES_BACKLOG, RECORDED_DROPS_PER_SECOND, SOCKET_DELAY_TARGET,
 };
 use crate::packets::origin::Purpose;
 pub(crate) use commit_window::CommitWindow;
@@ -82,12 +82,14 @@ impl Shedding {
 pub(crate) struct Released<T> {
     pub(crate) admitted: Vec<Search<T>>,
     pub(crate) shed: Vec<Search<T>>,
+    /// The number of further dropped searches, which are not worth decoding.
+    pub(crate) discarded: usize,
 }
 
 impl<T> Released<T> {
     /// True if more searches may be due at once.
     pub(crate) fn has_full_batch(&self) -> bool {
-        self.admitted.len().max(self.shed.len()) >= BATCH_LEN_MAX
+        self.admitted.len().max(self.shed.len() + self.discarded) >= BATCH_LEN_MAX
     }
 }
 
@@ -99,12 +101,15 @@ pub(crate) struct Admission<T> {
     last_batch_at: Instant,
     /// Until then, commits count as the bottleneck.
     paced_until: Instant,
+    /// The start of a second, and the number of drops that may still be recorded in it.
+    recordable: (Instant, usize),
 }
 
 impl<T: Footprint> Admission<T> {
     pub(crate) fn new(now: Instant) -> Self {
         let deferred = Deferred::new(now);
-        Admission { deferred, credit: 0.0, last_batch_at: now, paced_until: now }
+        let recordable = (now, RECORDED_DROPS_PER_SECOND);
+        Admission { deferred, credit: 0.0, last_batch_at: now, paced_until: now, recordable }
     }
 
     /// True if [`Admission::schedule`] must be called even if nothing is received.
@@ -133,13 +138,25 @@ impl<T: Footprint> Admission<T> {
         if load.room == 0 {
             self.paced_until = now + OVERLOAD_ENDS_AFTER;
         }
-        let shed = self.deferred.shed(load.is_critical(), now);
+        let mut shed = self.deferred.shed(load.is_critical(), now);
+        let discarded = self.discard_excess(&mut shed, now);
         if self.deferred.is_empty() || load.is_critical() {
-            return Released { admitted: Vec::new(), shed };
+            return Released { admitted: Vec::new(), shed, discarded };
         }
         let credit = self.credit + self.earned(load, batch.len(), now - previous_batch_at, now);
         self.credit = credit.fract();
-        Released { admitted: self.deferred.take(credit as usize, now), shed }
+        Released { admitted: self.deferred.take(credit as usize, now), shed, discarded }
+    }
+
+    /// Removes the dropped searches beyond [`RECORDED_DROPS_PER_SECOND`], and returns their number.
+    fn discard_excess(&mut self, shed: &mut Vec<Search<T>>, now: Instant) -> usize {
+        let (since, left) = &mut self.recordable;
+        if now - *since >= Duration::from_secs(1) {
+            (*since, *left) = (now, RECORDED_DROPS_PER_SECOND);
+        }
+        let kept = shed.len().min(*left);
+        *left -= kept;
+        shed.drain(kept..).count()
     }
 
     /// Returns how many deferred searches may follow a batch of `served` messages.

@@ -223,11 +223,17 @@ fn load(service: &Service<impl LeaseBackend>, socket: Option<Queue>, now: Instan
 fn serve_released<P: LeaseBackend, F: Family>(
     dispatcher: &Arc<Dispatcher<P, F>>,
     socket_id: SocketId,
-    Released { admitted, shed }: &Released<OwnedDatagram<F>>,
+    Released { admitted, shed, discarded }: &Released<OwnedDatagram<F>>,
     late_until: Instant,
     output: &mut BatchOutput<F>,
     counters: &mut ThreadCounters<F>,
 ) {
+    if *discarded > 0 {
+        counters.discarded_searches(*discarded as u64);
+        counters.flush();
+        // The table of recent clients does not show these clients as unserved.
+        dispatcher.service.health.overloaded(Instant::now());
+    }
     for (searches, shedding) in [(admitted, Shedding::Nothing), (shed, Shedding::Searches)] {
         for batch in searches.chunks(BATCH_LEN_MAX) {
             output.is_late = batch.iter().any(|search| search.arrived_at < late_until);

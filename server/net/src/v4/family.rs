@@ -70,6 +70,10 @@ impl Family for Dhcp4 {
         frame::write(packet, SocketAddrV4::new(from.address, BOOTP_PORT_SERVER), to, reply)
     }
 
+    fn search_type() -> Self::MessageType {
+        Some(MessageType::Discover)
+    }
+
     fn is_search(datagram: &[u8]) -> bool {
         // Nearly all clients put the message type first, which saves decoding the other options.
         let message_type = match datagram.get(OPTIONS_OFFSET..) {

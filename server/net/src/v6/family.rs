@@ -74,6 +74,10 @@ impl Family for Dhcp6 {
         frame6::write(packet, SocketAddrV6::new(from, PORT_SERVER, 0, 0), to, reply)
     }
 
+    fn search_type() -> Self::MessageType {
+        MessageType::SOLICIT.as_str()
+    }
+
     fn is_search(datagram: &[u8]) -> bool {
         matches!(&Packet::decode(datagram), Ok(it) if Purpose::Search == it.message.message_type.into())
     }

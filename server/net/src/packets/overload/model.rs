@@ -157,7 +157,7 @@ impl Thread {
         let copy_search = |it: &Message| (it.kind != Kind::Request).then_some(*it);
         let released = self.admission.schedule(&mut batch, copy_search, load, now.instant);
         batch.retain(|_| load.shedding() == Shedding::Nothing);
-        let dropped = received - batch.len() + released.shed.len();
+        let dropped = received - batch.len() + released.shed.len() + released.discarded;
         batch.extend(released.admitted.iter().map(|it| it.message));
         for &message in &batch {
             match message.kind {

@@ -161,3 +161,19 @@ fn releases_are_never_shed_and_requests_only_after_their_retransmission() {
         assert_eq!(types.map(|it| shedding.admit(it)), [discover, request, Ok(())]);
     }
 }
+
+#[test]
+fn only_the_first_drops_of_each_second_are_recorded() {
+    let start = Instant::now();
+    let mut admission = Admission::new(start);
+    let load = Load { socket: Queue::default(), pending: PROMISES_BACKLOG + 1, room: 1 };
+    let mut drop_at = |millis, count| {
+        let (mut batch, now) =
+            (vec![DEFERRED_LEN_MAX + 1; count], start + Duration::from_millis(millis));
+        let released = admission.schedule(&mut batch, |it| Some(*it), load, now);
+        (released.shed.len(), released.discarded)
+    };
+    assert_eq!(drop_at(0, RECORDED_DROPS_PER_SECOND - 1), (RECORDED_DROPS_PER_SECOND - 1, 0));
+    assert_eq!(drop_at(999, 5), (1, 4));
+    assert_eq!(drop_at(1_000, 5), (5, 0));
+}
