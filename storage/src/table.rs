@@ -18,6 +18,7 @@ use self::pages::Pages;
 use self::random_key::hash_octets;
 pub use self::relay_indexes::IndexKey;
 use self::relay_indexes::{IndexedFields, RelayIndexes};
+use self::sharing::Attachments;
 use self::slab::{Slab, Slot, TimerSet};
 pub(crate) use self::slots_by_key::Place;
 use self::slots_by_key::{Age, SlotsByKey};
@@ -40,6 +41,7 @@ mod pages;
 mod places;
 mod random_key;
 mod relay_indexes;
+mod sharing;
 mod slab;
 mod slots_by_key;
 #[cfg(test)]
@@ -59,6 +61,7 @@ pub struct Table {
     by_client: SlotsByKey,
     by_hardware: SlotsByKey,
     by_duid: SlotsByKey,
+    attachments: Attachments,
     hasher: RandomState,
     wheel: BTreeMap<u32, Vec<u32>>,
     /// Active promises and quarantines that end within the present second or have ended.
@@ -132,19 +135,17 @@ impl Table {
         Some((hash_octets(&self.hasher, binding.ipv6()?.duid()), Age::of(binding)))
     }
 
-    /// Moves a record in `by_duid` from its former entry to its present one.
+    /// Moves a record in `by_duid` from its former entry to its present one, and shares its client.
     fn index_duid(&mut self, slot: u32, former: Option<(u64, Age)>) {
         let present = self.duid_entry(&self.slot(slot).binding);
-        if present == former {
-            return;
-        }
-        if let Some((hash, age)) = former {
+        if let Some((hash, age)) = former.filter(|_| present != former) {
             self.by_duid.remove(hash, age, slot);
         }
-        let others = present.and_then(|(hash, _)| self.by_duid.insert(hash, slot, &self.slab));
-        if let Some(other) = others.and_then(|others| others.slots().next()) {
-            self.slab.share_device(slot, other);
+        let Some((hash, _)) = present else { return };
+        if present != former {
+            self.by_duid.insert(hash, slot, &self.slab);
         }
+        self.share_device(slot, hash);
     }
 
     /// Returns the records with this key, beginning after this place in the index. A few others may

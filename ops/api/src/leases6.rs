@@ -191,7 +191,7 @@ impl Lease6 {
             starts: shown(binding.state_since),
             cltt: shown(binding.cltt),
             remaining: if binding.is_held() { expires.saturating_sub(now.seconds()) } else { 0 },
-            relay_path: (!details.path().is_empty()).then(|| hex(details.path())),
+            relay_path: (!details.path().is_empty()).then(|| hex(&details.path().to_path())),
             accepts_reconfigure: details.accepts_reconfigure,
             member: binding.promised_by.0,
             subnet: subnet_of_lease(details, globals).map(|subnet| subnet.prefix.to_string()),

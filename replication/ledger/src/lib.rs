@@ -59,8 +59,9 @@ pub use leases::binding::{
 };
 pub use leases::claim::{Claim, Claim6};
 pub use leases::details::{Details, REPLY_SECONDS, VALID_SECONDS_MIN};
-pub use leases::details6::{Details6, Device6};
+pub use leases::details6::Details6;
 pub use leases::device::Device;
+pub use leases::device6::{Attachment, Device6};
 pub use leases::dns_names::{
     ClientDnsNames, DnsNames, DnsResult, MAYBE_IN_DNS_LEN_MAX, NameCounts, NameEntry, NameTable,
     NamedAddress6, RequestedNames,
@@ -128,7 +129,7 @@ pub use types::identity::{ClientKey, HardwareAddress, MemberId, Session};
 pub use types::log_time::{LogTime, Timestamp};
 pub use types::octets::Octets;
 pub use types::prefix6::{Prefix6, Range6};
-pub use types::relay_path::{PathHop, RelayPath};
+pub use types::relay_path::{PathHop, PathView, RelayPath};
 pub use types::stable_hash::stable_hash_64;
 pub use types::version::Version;
 pub use types::vpn::{KeyRange, LeaseKey, Vpn, VpnAddress, VpnNumber, VpnRange};

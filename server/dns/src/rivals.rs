@@ -193,7 +193,7 @@ mod tests {
         let key = LeaseKey::new(VpnNumber(9), number.into());
         let client = ClientKey::ipv6(IaType::Address, Identity6::Duid(duid, 1));
         let mut lease = Details6::new(vpn, Prefix6::single(address), duid, 1);
-        lease.device_mut().link = link.parse().unwrap();
+        lease.device.set_link(link.parse().unwrap());
         let Bind { client, details, .. } = Bind::ipv6(key, client, Default::default(), lease);
         let (state, cltt) = (BindingState::Active, Timestamp(number.into()));
         table.put(Binding {

@@ -118,7 +118,9 @@ pub(super) fn name_of(holding: &Holding) -> Vec<u8> {
             let holder = [client, &holding.relay_agent_information].concat();
             (address_key(holding.address).to_vec(), holder)
         }
-        Some(it) => (prefix_key(it.vpn(), it.prefix), [client, it.duid(), it.path()].concat()),
+        Some(it) => {
+            (prefix_key(it.vpn(), it.prefix), [client, it.duid(), &it.path().to_path()].concat())
+        }
     };
     let times = [holding.begin, holding.end].map(|moment| moment.0.to_be_bytes());
     let holder = [&holder[..], times.as_flattened()].concat();

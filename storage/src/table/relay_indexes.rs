@@ -15,7 +15,7 @@ use super::random_key::hash_octets;
 use super::slab::Slab;
 use super::slots_by_key::{Age, SlotsByKey};
 use replication_ledger::{
-    Binding, BindingState, Line, LineCounts, RelayPath, VpnNumber, relay_sub_option,
+    Binding, BindingState, Line, LineCounts, PathView, VpnNumber, relay_sub_option,
 };
 use std::hash::{BuildHasher, RandomState};
 use std::net::IpAddr;
@@ -58,7 +58,7 @@ pub(super) struct IndexedFields<'a> {
     pub(super) vpn: VpnNumber,
     /// The giaddr, or the link-address.
     pub(super) relay: IpAddr,
-    /// Option 82, or the relay path.
+    /// Option 82, or the options of the relay path.
     pub(super) information: &'a [u8],
 }
 
@@ -68,7 +68,7 @@ impl<'a> IndexedFields<'a> {
         let (relay, information) = match binding.ipv6() {
             None => (giaddr.into(), binding.details.relay_agent_information()),
             Some(lease) => {
-                (lease.path().link_address().unwrap_or(lease.link()).into(), &lease.path()[..])
+                (lease.path().link_address().unwrap_or(lease.link()).into(), lease.path().options())
             }
         };
         IndexedFields { age: Age::of(binding), state, vpn: address.vpn, relay, information }
@@ -84,7 +84,7 @@ impl<'a> IndexedFields<'a> {
     pub(super) fn value(self, key: IndexKey) -> Option<&'a [u8]> {
         match self.relay {
             IpAddr::V4(_) => relay_sub_option(self.information, key as u8),
-            IpAddr::V6(_) => RelayPath::sub_option_in(self.information, key as u8),
+            IpAddr::V6(_) => PathView::sub_option_in(self.information, key as u8),
         }
     }
 }

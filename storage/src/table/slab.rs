@@ -3,7 +3,7 @@
 use super::NONE;
 use super::slots_by_key::Age;
 use super::unsaved_records::SaveState;
-use replication_ledger::{Binding, Details};
+use replication_ledger::Binding;
 
 /// Records in one block.
 const BLOCK_LEN: usize = 4096;
@@ -56,16 +56,6 @@ impl Slab {
     /// Returns the age under which the indexes have a record.
     pub(super) fn age(&self, slot: u32) -> Age {
         Age::of(&self.get(slot).binding)
-    }
-
-    /// Lets two IPv6 leases share their client, if it is equal. That saves about 180 bytes.
-    pub(super) fn share_device(&mut self, slot: u32, other: u32) {
-        if let Some(device) = self.get(other).binding.ipv6().map(|lease| lease.device.clone())
-            && let Details::V6(own) = &mut self.get_mut(slot).binding.details
-            && own.device == device
-        {
-            own.device = device;
-        }
     }
 
     /// Adds a record, and returns its slot.

@@ -14,7 +14,7 @@ fn record(key: u32, state: usize, [duid, mac, link, circuit, remote]: [u8; 5]) -
     let mut plain =
         Details6::new(VpnNumber::GLOBAL, Prefix6::single(Ipv6Addr::LOCALHOST), &[duid], 1);
     let path = RelayPath::from_octets(&path).expect("it fits");
-    plain.device_mut().path = path;
+    plain.device.set_path(path);
     Binding {
         address: LeaseKey::new(VpnNumber(u32::MAX - 1 - key % 2), key << 20),
         state: BindingState::ALL[state],
@@ -76,8 +76,36 @@ fn the_leases_of_one_client_share_their_relay_path_also_after_a_renewal() {
     let lease = |key| record(key, 0, [1; 5]);
     let mut table = Table::from_image(Globals::default(), (0..2).map(lease)).expect("a thread");
     table.put(lease(2));
-    table.amend(lease(1).address, |binding| binding.details.update(lease(1).details));
-    let paths = table.bindings_of_duid(&[1]).filter_map(|it| Some(it.ipv6()?.path().as_ptr()));
-    let paths: Vec<_> = paths.collect();
-    assert_eq!(paths, [paths[0]; 3]);
+    // The second renewal comes through another relay agent.
+    for (keys, link) in [(1..2, 1), (0..3, 2)] {
+        for renewed in keys.map(|key| record(key, 0, [1, 1, link, 1, 1])) {
+            table.amend(renewed.address, |binding| binding.details.update(renewed.details));
+        }
+        let leases = table.bindings_of_duid(&[1]).filter_map(Binding::ipv6);
+        let paths: Vec<_> = leases.map(|it| it.path().options().as_ptr()).collect();
+        assert_eq!(paths, [paths[0]; 3]);
+    }
+}
+
+#[test]
+fn the_clients_of_one_link_share_their_attachment() {
+    let lease = |duid: u8| record(duid.into(), 0, [duid, duid, 1, duid, duid]);
+    let mut table = Table::from_image(Globals::default(), (1..3).map(lease)).expect("a thread");
+    table.put(lease(3));
+    // Its references must not count.
+    table.attachments = Attachments::default();
+    let leases = table.bindings_from(LeaseKey::FIRST).filter_map(Binding::ipv6);
+    assert_eq!(leases.filter(|it| it.device.attachment().is_shared()).count(), 3);
+}
+
+#[test]
+fn a_record_with_an_oversized_duid_or_path_is_corrupt() {
+    use crate::format::encoding::{decode, encode};
+    let (link, vpn) = (Ipv6Addr::LOCALHOST, VpnNumber::GLOBAL);
+    let is_readable = |lengths: [usize; 2]| {
+        let [duid, path] = lengths.map(|len| vec![0u8; len]);
+        let stored = (vpn, Prefix6::single(link), link, duid, [0u32; 3], path, "name", false);
+        decode::<Details6>(&encode(&stored), "a lease").is_ok()
+    };
+    assert_eq!([[65_535; 2], [65_536, 0], [0, 70_000]].map(is_readable), [true, false, false]);
 }

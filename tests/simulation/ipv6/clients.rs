@@ -74,7 +74,7 @@ impl World {
         };
         let mut details =
             Details6 { valid_seconds, ..Details6::new(VpnNumber::GLOBAL, lease, &duid, 1) };
-        details.device_mut().link = LINK;
+        details.device.set_link(LINK);
         let bind = Bind::ipv6(key, ClientKey::ipv6(IaType::of(lease), identity), hardware, details);
         let mut own =
             self.clients[client].keys().into_iter().chain([ReservationKey::Duid(duid[..].into())]);

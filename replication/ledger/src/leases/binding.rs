@@ -120,7 +120,7 @@ impl Binding {
     }
 
     /// The value of a sub-option of the stored option 82, by its code (RFC 3046 §2.0). None if the
-    /// sub-option is missing or truncated. For IPv6, see [`crate::RelayPath::sub_option`].
+    /// sub-option is missing or truncated. For IPv6, see [`crate::PathView::sub_option`].
     pub fn relay_sub_option(&self, code: u8) -> Option<&[u8]> {
         self.details.relay_sub_option(code)
     }

@@ -1,11 +1,10 @@
 //! The details of an IPv6 lease. There are millions, so their layout is chosen for size.
 
 use crate::types::short_octets::ShortOctets;
-use crate::{Octets, Prefix6, RelayPath, VpnNumber};
+use crate::{Device6, PathView, Prefix6, RelayPath, VpnNumber};
+use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use std::fmt;
 use std::net::Ipv6Addr;
-use std::sync::Arc;
 
 /// One IPv6 address or delegated prefix of one IA. It fits where an IPv4 lease has its options.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,58 +20,7 @@ pub struct Details6 {
     /// True if the client accepts Reconfigure messages.
     pub accepts_reconfigure: bool,
     /// The client. Its address and its prefix usually share this.
-    pub device: Arc<Device6>,
-}
-
-/// A DHCPv6 client, and where it is connected.
-#[derive(Clone, PartialEq, Eq)]
-pub struct Device6 {
-    /// The VPN. The key of a lease has the number of a space in its place.
-    pub vpn: VpnNumber,
-    /// The first address of the client's subnet; `::` if it is unknown.
-    pub link: Ipv6Addr,
-    /// The way of the client's newest message.
-    pub path: RelayPath,
-    /// The DUID, followed by the host name.
-    names: ShortOctets,
-    duid_len: u32,
-}
-
-// With the counters of its `Arc`, this fills a size class of the allocator.
-const _: () = assert!(size_of::<Device6>() <= 64);
-
-impl Device6 {
-    /// A client whose link is unknown. `host_name` is empty if it has sent none.
-    pub fn new(vpn: VpnNumber, duid: &[u8], host_name: &[u8], path: RelayPath) -> Device6 {
-        // No message or record has 4 GiB.
-        let (names, duid_len) = (ShortOctets::joined(duid, host_name), duid.len() as u32);
-        Device6 { vpn, link: Ipv6Addr::UNSPECIFIED, path, names, duid_len }
-    }
-
-    /// The same client on this link.
-    pub fn on_link(self, link: Ipv6Addr) -> Device6 {
-        Device6 { link, ..self }
-    }
-
-    fn duid(&self) -> &[u8] {
-        &self.names[..self.duid_len as usize]
-    }
-
-    fn host_name(&self) -> &[u8] {
-        &self.names[self.duid_len as usize..]
-    }
-}
-
-impl fmt::Debug for Device6 {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Device6")
-            .field("vpn", &self.vpn)
-            .field("link", &self.link)
-            .field("path", &self.path)
-            .field("duid", &Octets::from(self.duid()))
-            .field("host_name", &Octets::from(self.host_name()))
-            .finish()
-    }
+    pub device: Device6,
 }
 
 impl Details6 {
@@ -82,30 +30,24 @@ impl Details6 {
     }
 
     /// A lease of this client, without lifetimes.
-    pub fn of(device: impl Into<Arc<Device6>>, prefix: Prefix6, iaid: u32) -> Details6 {
+    pub fn of(device: Device6, prefix: Prefix6, iaid: u32) -> Details6 {
         let (valid_seconds, preferred_seconds, accepts_reconfigure) = Default::default();
-        let device = device.into();
         Details6 { prefix, iaid, valid_seconds, preferred_seconds, accepts_reconfigure, device }
     }
 
-    /// The client, for a change that concerns only this lease.
-    pub fn device_mut(&mut self) -> &mut Device6 {
-        Arc::make_mut(&mut self.device)
-    }
-
-    /// See [`Device6::vpn`].
+    /// The VPN. The key of a lease has the number of a space in its place.
     pub fn vpn(&self) -> VpnNumber {
-        self.device.vpn
+        self.device.vpn()
     }
 
-    /// See [`Device6::link`].
+    /// The first address of the client's subnet; `::` if it is unknown.
     pub fn link(&self) -> Ipv6Addr {
-        self.device.link
+        self.device.link()
     }
 
-    /// See [`Device6::path`].
-    pub fn path(&self) -> &RelayPath {
-        &self.device.path
+    /// The way of the client's newest message.
+    pub fn path(&self) -> PathView<'_> {
+        self.device.path()
     }
 
     /// The client's DUID.
@@ -121,13 +63,8 @@ impl Details6 {
 
     /// Takes the details of a newer message with the same DUID. A path or name that it lacks stays.
     pub(super) fn update(&mut self, newer: Details6) {
-        let older = std::mem::replace(self, newer).device;
-        if self.path().is_empty() && !older.path.is_empty() {
-            self.device_mut().path = older.path.clone();
-        }
-        if self.host_name().is_empty() && !older.host_name().is_empty() {
-            self.device_mut().names = older.names.clone();
-        }
+        let device = newer.device.or(&self.device);
+        let older = std::mem::replace(self, Details6 { device, ..newer }).device;
         // The older one may be shared with another lease.
         if self.device == older {
             self.device = older;
@@ -138,7 +75,7 @@ impl Details6 {
 /// The stored form.
 #[derive(Serialize, Deserialize)]
 #[serde(rename = "Details6")]
-struct Stored<Path> {
+struct Stored {
     vpn: VpnNumber,
     prefix: Prefix6,
     link: Ipv6Addr,
@@ -146,7 +83,7 @@ struct Stored<Path> {
     iaid: u32,
     valid_seconds: u32,
     preferred_seconds: u32,
-    path: Path,
+    path: RelayPath,
     host_name: ShortOctets,
     accepts_reconfigure: bool,
 }
@@ -161,7 +98,7 @@ impl Serialize for Details6 {
             iaid: self.iaid,
             valid_seconds: self.valid_seconds,
             preferred_seconds: self.preferred_seconds,
-            path: self.path(),
+            path: self.path().to_path(),
             host_name: ShortOctets::joined(self.host_name(), &[]),
             accepts_reconfigure: self.accepts_reconfigure,
         };
@@ -172,6 +109,9 @@ impl Serialize for Details6 {
 impl<'de> Deserialize<'de> for Details6 {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Details6, D::Error> {
         let it = Stored::deserialize(deserializer)?;
+        if it.duid.len().max(it.path.len()) > usize::from(u16::MAX) {
+            return Err(D::Error::custom("a DUID or relay path is longer than a DHCPv6 option"));
+        }
         let device = Device6::new(it.vpn, &it.duid, &it.host_name, it.path).on_link(it.link);
         Ok(Details6 {
             valid_seconds: it.valid_seconds,
@@ -193,7 +133,7 @@ mod tests {
         let other = Details6::of(Device6::new(vpn, &[7; 20], b"router", path), prefix, 1);
         let mut lease = other.clone();
         lease.update(Details6::new(vpn, prefix, &[7; 20], 1));
-        assert!(Arc::ptr_eq(&lease.device, &other.device));
+        assert!(std::ptr::eq(lease.duid(), other.duid()));
         let renamed = Device6::new(vpn, &[7; 20], b"box", RelayPath::default());
         lease.update(Details6::of(renamed, prefix, 1));
         assert_eq!((lease.duid(), lease.path()), (&[7; 20][..], other.path()));

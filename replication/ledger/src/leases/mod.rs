@@ -6,6 +6,7 @@ pub(crate) mod claim;
 pub(crate) mod details;
 pub(crate) mod details6;
 pub(crate) mod device;
+pub(crate) mod device6;
 pub(crate) mod dns_names;
 pub(crate) mod held_since;
 pub(crate) mod holding;

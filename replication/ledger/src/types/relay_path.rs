@@ -1,12 +1,19 @@
 //! The way by which a DHCPv6 client's message came. It gives a leasequery its relay data, a route
 //! its next hop, and a Reconfigure its way back.
 
-use crate::{HardwareAddress, Line, Octets};
+use super::short_octets::InlineOctets;
+use crate::{HardwareAddress, Line};
 use serde::{Deserialize, Serialize};
 use std::net::{Ipv6Addr, SocketAddrV6};
 
 /// The sender's address and port.
 const SENDER_LEN: usize = 18;
+
+/// A layer's message type, hop count and link-address, and the /64 prefix of its peer-address.
+type HopStart = [u8; 26];
+/// The beginning of a path that does not depend on the client: the sender, and the start of the
+/// outermost layer.
+pub(crate) type PathHead = [u8; SENDER_LEN + size_of::<HopStart>()];
 
 const RELAY_MESSAGE: u16 = 9;
 const VENDOR_OPTIONS: u16 = 17;
@@ -25,7 +32,15 @@ const CM_MAC_ADDRESS: u16 = 1026;
 /// (RFC 5007 section 4.1.2.4). Empty if the way is unknown. A truncated part reads as missing.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct RelayPath(Octets);
+pub struct RelayPath(InlineOctets<{ RelayPath::USUAL_LEN_MAX }>);
+
+/// A borrowed [`RelayPath`]. Leases keep its two parts separately, because many share the first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PathView<'a> {
+    /// None if the path is shorter, as that of a direct client is.
+    pub(crate) head: Option<&'a PathHead>,
+    pub(crate) tail: &'a [u8],
+}
 
 /// One Relay-forward layer of a [`RelayPath`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,9 +56,15 @@ pub struct PathHop<'a> {
 
 impl<'a> PathHop<'a> {
     fn of(message: &'a [u8]) -> Option<PathHop<'a>> {
-        let (&[_, hop_count], rest) = message.split_first_chunk()?;
-        let (&link, rest) = rest.split_first_chunk::<16>()?;
-        let (&peer, options) = rest.split_first_chunk::<16>()?;
+        let (start, rest) = message.split_first_chunk()?;
+        PathHop::of_parts(start, rest)
+    }
+
+    #[inline]
+    fn of_parts(start: &HopStart, rest: &'a [u8]) -> Option<PathHop<'a>> {
+        let [_, hop_count, link @ ..] = *start.first_chunk::<18>()?;
+        let (&interface, options) = rest.split_first_chunk::<8>()?;
+        let peer = *[*start.last_chunk()?, interface].as_flattened().first_chunk::<16>()?;
         Some(PathHop { hop_count, link_address: link.into(), peer_address: peer.into(), options })
     }
 
@@ -71,24 +92,20 @@ fn values_of(mut rest: &[u8], code: u16) -> impl Iterator<Item = &[u8]> {
 impl RelayPath {
     /// The longest path that a lease stores, in octets.
     pub const LEN_MAX: usize = 1024;
+    /// The longest path that needs no allocation.
+    pub(crate) const USUAL_LEN_MAX: usize = 158;
 
     /// `relay_message` is empty for a client on the server's own link. None if it is too long.
     pub fn new(sender: SocketAddrV6, relay_message: &[u8]) -> Option<RelayPath> {
         let parts = [&sender.ip().octets()[..], &sender.port().to_be_bytes(), relay_message];
         let fits = SENDER_LEN + relay_message.len() <= RelayPath::LEN_MAX;
-        fits.then(|| RelayPath(parts.concat().into()))
+        fits.then(|| RelayPath(InlineOctets::concat(parts)))
     }
 
     /// The path with these octets. None if there are too many, or too few for a sender.
     pub fn from_octets(octets: &[u8]) -> Option<RelayPath> {
         matches!(octets.len(), 0 | SENDER_LEN..=RelayPath::LEN_MAX)
-            .then(|| RelayPath(octets.into()))
-    }
-
-    /// The relay agent or client that sent the datagram, without a scope.
-    pub fn sender(&self) -> Option<SocketAddrV6> {
-        let (&address, rest) = self.split_first_chunk::<16>()?;
-        Some(SocketAddrV6::new(address.into(), u16::from_be_bytes(*rest.first_chunk()?), 0, 0))
+            .then(|| RelayPath(InlineOctets::concat([octets])))
     }
 
     /// The Relay-forward message. Empty if no relay agent is known.
@@ -96,45 +113,80 @@ impl RelayPath {
         self.get(SENDER_LEN..).unwrap_or_default()
     }
 
+    pub(crate) fn view(&self) -> PathView<'_> {
+        match self.split_first_chunk() {
+            Some((head, tail)) => PathView { head: Some(head), tail },
+            None => PathView { head: None, tail: self },
+        }
+    }
+}
+
+impl<'a> PathView<'a> {
+    /// A copy in one piece.
+    pub fn to_path(self) -> RelayPath {
+        RelayPath(InlineOctets::joined(self.head.map_or(&[], |head| head), self.tail))
+    }
+
+    /// True if the way is unknown.
+    pub fn is_empty(self) -> bool {
+        self.tail.is_empty() && self.head.is_none()
+    }
+
+    /// The relay agent or client that sent the datagram, without a scope.
+    pub fn sender(self) -> Option<SocketAddrV6> {
+        let (&address, rest) =
+            self.head.map_or(self.tail, |head| head).split_first_chunk::<16>()?;
+        Some(SocketAddrV6::new(address.into(), u16::from_be_bytes(*rest.first_chunk()?), 0, 0))
+    }
+
+    fn outermost(self) -> Option<PathHop<'a>> {
+        PathHop::of_parts(self.head?.last_chunk()?, self.tail)
+    }
+
     /// The layers, the outermost first.
-    pub fn hops(&self) -> impl Iterator<Item = PathHop<'_>> {
-        hops_of(self)
+    pub fn hops(self) -> impl Iterator<Item = PathHop<'a>> {
+        self.outermost().into_iter().chain(hops_in(self.options()))
+    }
+
+    /// The options of the outermost layer, which include all other layers.
+    pub fn options(self) -> &'a [u8] {
+        self.outermost().map_or(&[], |hop| hop.options)
     }
 
     /// The value of an option in the innermost layer that has it.
-    pub fn option(&self, code: u16) -> Option<&[u8]> {
-        option_of(self, code)
+    pub fn option(self, code: u16) -> Option<&'a [u8]> {
+        option_in(self.options(), code)
     }
 
     /// The innermost link-address that is not zero.
-    pub fn link_address(&self) -> Option<Ipv6Addr> {
+    pub fn link_address(self) -> Option<Ipv6Addr> {
         self.hops().map(|hop| hop.link_address).filter(|link| !link.is_unspecified()).last()
     }
 
     /// The value that corresponds to a sub-option of option 82 in DHCPv4. A Remote-ID comes without
     /// its enterprise number.
-    pub fn sub_option(&self, code: u8) -> Option<&[u8]> {
-        RelayPath::sub_option_in(self, code)
+    pub fn sub_option(self, code: u8) -> Option<&'a [u8]> {
+        PathView::sub_option_in(self.options(), code)
     }
 
-    /// Like [`RelayPath::sub_option`], for a copy of a path's octets.
-    pub fn sub_option_in(path: &[u8], code: u8) -> Option<&[u8]> {
+    /// Like [`PathView::sub_option`], for a copy of [`PathView::options`].
+    pub fn sub_option_in(options: &[u8], code: u8) -> Option<&[u8]> {
         match code {
-            1 => option_of(path, INTERFACE_ID),
-            2 => option_of(path, REMOTE_ID)?.get(size_of::<u32>()..),
-            6 => option_of(path, SUBSCRIBER_ID),
-            12 => option_of(path, RELAY_ID),
+            1 => option_in(options, INTERFACE_ID),
+            2 => option_in(options, REMOTE_ID)?.get(size_of::<u32>()..),
+            6 => option_in(options, SUBSCRIBER_ID),
+            12 => option_in(options, RELAY_ID),
             _ => None,
         }
     }
 
     /// The smallest line of the client. `link` counts if no relay agent gave a link-address.
-    pub fn line(&self, link: Ipv6Addr) -> Line<'_> {
+    pub fn line(self, link: Ipv6Addr) -> Line<'a> {
         Line::new6(self.link_address().unwrap_or(link), self.sub_option(2), self.sub_option(1))
     }
 
     /// True if a relay agent saw the client send from this MAC address, or from its EUI-64 address.
-    pub(crate) fn has_client_mac(&self, mac: &HardwareAddress) -> bool {
+    pub(crate) fn has_client_mac(self, mac: &HardwareAddress) -> bool {
         let mut reported = self.hops().filter_map(|hop| hop.option(CLIENT_LINK_LAYER_ADDRESS));
         let peer = self.hops().last().map(|hop| hop.peer_address);
         reported.any(|value| value.strip_prefix(&[0, mac.htype()]) == Some(mac.octets()))
@@ -142,7 +194,7 @@ impl RelayPath {
     }
 
     /// True if a relay agent sent this MAC address as that of a cable modem, or as its Remote-ID.
-    pub(crate) fn has_modem_mac(&self, mac: &HardwareAddress) -> bool {
+    pub(crate) fn has_modem_mac(self, mac: &HardwareAddress) -> bool {
         let of_vendors = self.hops().flat_map(|hop| values_of(hop.options, VENDOR_OPTIONS));
         let of_docsis = of_vendors.filter_map(|value| value.strip_prefix(&CABLELABS));
         let modems = of_docsis.flat_map(|value| values_of(value, CM_MAC_ADDRESS));
@@ -150,19 +202,24 @@ impl RelayPath {
     }
 
     /// True if both name the same subscriber, perhaps through redundant relay agents.
-    pub(crate) fn has_subscriber_of(&self, other: &RelayPath) -> bool {
+    pub(crate) fn has_subscriber_of(self, other: PathView<'_>) -> bool {
         let is_same = |code| self.option(code) == other.option(code);
         self == other || [INTERFACE_ID, REMOTE_ID, SUBSCRIBER_ID].into_iter().all(is_same)
     }
 }
 
-fn hops_of(path: &[u8]) -> impl Iterator<Item = PathHop<'_>> {
-    let outermost = path.get(SENDER_LEN..).and_then(PathHop::of);
-    std::iter::successors(outermost, |hop| PathHop::of(hop.option(RELAY_MESSAGE)?))
+/// Returns the layers inside the one that has these options.
+fn hops_in(mut options: &[u8]) -> impl Iterator<Item = PathHop<'_>> {
+    std::iter::from_fn(move || {
+        let hop = PathHop::of(values_of(options, RELAY_MESSAGE).next()?)?;
+        options = hop.options;
+        Some(hop)
+    })
 }
 
-fn option_of(path: &[u8], code: u16) -> Option<&[u8]> {
-    hops_of(path).filter_map(|hop| hop.option(code)).last()
+fn option_in(options: &[u8], code: u16) -> Option<&[u8]> {
+    let inner = hops_in(options).filter_map(|hop| hop.option(code)).last();
+    inner.or_else(|| values_of(options, code).next())
 }
 
 impl std::ops::Deref for RelayPath {
@@ -184,10 +241,11 @@ mod tests {
         let outer = [&[12, 1][..], &[1; 32], &options, &inner].concat();
         let sender = "[2001:db8::1]:547".parse().unwrap();
         let path = RelayPath::new(sender, &outer).unwrap();
+        let path = path.view();
         assert_eq!((path.sender(), path.link_address()), (Some(sender), Some([1u8; 16].into())));
         assert_eq!(path.line(Ipv6Addr::UNSPECIFIED), Line::CircuitOfRemote(&[4], &[7]));
         for len in 0..outer.len() {
-            let hops = RelayPath::new(sender, &outer[..len]).unwrap().hops().count();
+            let hops = RelayPath::new(sender, &outer[..len]).unwrap().view().hops().count();
             assert_eq!(hops, usize::from(len >= 34));
         }
         assert_eq!(RelayPath::new(sender, &[0; RelayPath::LEN_MAX]), None);

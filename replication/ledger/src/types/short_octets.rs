@@ -1,8 +1,8 @@
 //! Octets that need no allocation if they are few. Each message makes and copies a client key
 //! several times.
 //!
-//! The type is 8 bytes larger than `Octets`. So it would waste memory for values that are often
-//! empty or long.
+//! [`ShortOctets`] is 8 bytes larger than `Octets`. So it would waste memory for values that are
+//! often empty or long.
 
 use serde::de::{Error, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -14,89 +14,113 @@ use std::hash::{Hash, Hasher};
 /// 2132 and RFC 4361.
 const INLINE_LEN_MAX: usize = 22;
 
-/// An immutable sequence of octets, which is serialised as one byte string.
+/// Octets with the size of three pointers.
+pub(crate) type ShortOctets = InlineOctets<INLINE_LEN_MAX>;
+
+/// An immutable sequence of octets, which is serialised as one byte string. Up to `N` need no
+/// allocation.
 #[derive(Clone)]
-pub(crate) enum ShortOctets {
-    Inline { len: u8, octets: [u8; INLINE_LEN_MAX] },
+pub(crate) enum InlineOctets<const N: usize> {
+    Inline { len: u8, octets: [u8; N] },
     Allocated(Box<[u8]>),
 }
 
-impl ShortOctets {
+impl<const N: usize> InlineOctets<N> {
     /// Returns the octets of `first`, followed by those of `second`.
     #[inline]
-    pub(crate) fn joined(first: &[u8], second: &[u8]) -> ShortOctets {
-        let len = first.len() + second.len();
-        if len > INLINE_LEN_MAX {
-            return ShortOctets::Allocated([first, second].concat().into());
+    pub(crate) fn joined(first: &[u8], second: &[u8]) -> Self {
+        Self::concat([first, second])
+    }
+
+    /// Returns the octets of all parts.
+    #[inline]
+    pub(crate) fn concat<const PARTS: usize>(parts: [&[u8]; PARTS]) -> Self {
+        const { assert!(N <= u8::MAX as usize) };
+        if parts.iter().map(|part| part.len()).sum::<usize>() > N {
+            return Self::Allocated(parts.concat().into());
         }
-        let mut octets = [0; INLINE_LEN_MAX];
-        octets[..first.len()].copy_from_slice(first);
-        octets[first.len()..len].copy_from_slice(second);
-        ShortOctets::Inline { len: len as u8, octets }
+        let (mut octets, mut len) = ([0; N], 0);
+        for part in parts {
+            octets[len..len + part.len()].copy_from_slice(part);
+            len += part.len();
+        }
+        Self::Inline { len: len as u8, octets }
     }
 }
 
-impl std::ops::Deref for ShortOctets {
+impl<const N: usize> Default for InlineOctets<N> {
+    fn default() -> Self {
+        Self::concat([])
+    }
+}
+
+impl<const N: usize> fmt::Debug for InlineOctets<N> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        crate::Octets::from(&self[..]).fmt(f)
+    }
+}
+
+impl<const N: usize> std::ops::Deref for InlineOctets<N> {
     type Target = [u8];
 
     #[inline]
     fn deref(&self) -> &[u8] {
         match self {
-            ShortOctets::Inline { len, octets } => &octets[..usize::from(*len)],
-            ShortOctets::Allocated(octets) => octets,
+            Self::Inline { len, octets } => &octets[..usize::from(*len)],
+            Self::Allocated(octets) => octets,
         }
     }
 }
 
-impl PartialEq for ShortOctets {
-    fn eq(&self, other: &ShortOctets) -> bool {
+impl<const N: usize> PartialEq for InlineOctets<N> {
+    fn eq(&self, other: &Self) -> bool {
         self[..] == other[..]
     }
 }
 
-impl Eq for ShortOctets {}
+impl<const N: usize> Eq for InlineOctets<N> {}
 
-impl Ord for ShortOctets {
-    fn cmp(&self, other: &ShortOctets) -> Ordering {
+impl<const N: usize> Ord for InlineOctets<N> {
+    fn cmp(&self, other: &Self) -> Ordering {
         self[..].cmp(other)
     }
 }
 
-impl PartialOrd for ShortOctets {
-    fn partial_cmp(&self, other: &ShortOctets) -> Option<Ordering> {
+impl<const N: usize> PartialOrd for InlineOctets<N> {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
         Some(self.cmp(other))
     }
 }
 
-impl Hash for ShortOctets {
+impl<const N: usize> Hash for InlineOctets<N> {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         self[..].hash(hasher);
     }
 }
 
-impl Serialize for ShortOctets {
+impl<const N: usize> Serialize for InlineOctets<N> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.serialize_bytes(self)
     }
 }
 
-impl<'de> Deserialize<'de> for ShortOctets {
+impl<'de, const N: usize> Deserialize<'de> for InlineOctets<N> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_bytes(ShortOctetsVisitor)
+        deserializer.deserialize_bytes(InlineOctetsVisitor)
     }
 }
 
-struct ShortOctetsVisitor;
+struct InlineOctetsVisitor<const N: usize>;
 
-impl Visitor<'_> for ShortOctetsVisitor {
-    type Value = ShortOctets;
+impl<const N: usize> Visitor<'_> for InlineOctetsVisitor<N> {
+    type Value = InlineOctets<N>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("a byte string")
     }
 
-    fn visit_bytes<E: Error>(self, octets: &[u8]) -> Result<ShortOctets, E> {
-        Ok(ShortOctets::joined(octets, &[]))
+    fn visit_bytes<E: Error>(self, octets: &[u8]) -> Result<InlineOctets<N>, E> {
+        Ok(InlineOctets::concat([octets]))
     }
 }
 

@@ -100,8 +100,9 @@ fn a_client_that_loses_the_race_for_its_prefix_gets_another_in_its_first_reply()
     };
     let [kept, lost] = [address, prefix].map(|bind| bind.details.v6().expect("IPv6").clone());
     let rival = ClientKey::ipv6(IaType::Prefix, Identity6::Duid(b"rival", 0));
-    let device = Device6::new(lost.vpn(), b"rival", &[], lost.path().clone()).on_link(lost.link());
-    let details = Details6 { device: device.into(), ..lost.clone() };
+    let device =
+        Device6::new(lost.vpn(), b"rival", &[], lost.path().to_path()).on_link(lost.link());
+    let details = Details6 { device, ..lost.clone() };
     let faster = Bind::ipv6(prefix.address, rival, prefix.hardware, details);
     let outcomes = fixture.cluster.commit(vec![Command::Bind(faster.into())]);
     assert!(matches!(outcomes[..], [Outcome::Bound { .. }]), "{outcomes:?}");

@@ -99,8 +99,9 @@ impl Reconfigure {
             return Err(NoReconfigure::NoQuorum);
         }
         let sender = lease.path().sender().ok_or(NoReconfigure::NoPath)?;
+        let path = lease.path().to_path();
         let (layers, _) =
-            RelayLayers::decode(lease.path().relay_message()).map_err(|_| NoReconfigure::NoPath)?;
+            RelayLayers::decode(path.relay_message()).map_err(|_| NoReconfigure::NoPath)?;
         let message = |writer: &mut Writer<'_>| {
             writer.header(MessageType::RECONFIGURE, [0; 3]);
             writer.option(OptionCode::CLIENT_ID, lease.duid());

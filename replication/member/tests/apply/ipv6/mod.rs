@@ -77,7 +77,7 @@ impl Cluster {
         let client = ClientKey::ipv6(IaType::of(lease), Identity6::Duid(&[number], 1));
         let mut details =
             Details6 { valid_seconds: VALID_SECONDS, ..Details6::new(GLOBAL, lease, &[number], 1) };
-        details.device_mut().link = prefix("1::").address;
+        details.device.set_link(prefix("1::").address);
         Bind::ipv6(self.key(lease), client, hardware(number), details)
     }
 

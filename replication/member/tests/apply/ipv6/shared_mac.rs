@@ -34,7 +34,7 @@ impl Cluster {
         let sender = "[2001:db8:1::1]:547".parse().expect("an address");
         let bind = self.bind6(prefix(RESERVED), duid);
         let mut details = bind.details.v6().expect("a prefix").clone();
-        details.device_mut().path = RelayPath::new(sender, &layer).expect("a short path");
+        details.device.set_path(RelayPath::new(sender, &layer).expect("a short path"));
         let bind = Bind::ipv6(bind.address, bind.client, mac, details);
         Bind { reservation: Some(card(MODEM)), ..bind }
     }

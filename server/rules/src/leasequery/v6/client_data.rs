@@ -124,8 +124,8 @@ fn write_lease(
 
 // [Y-07] A direct client has none.
 fn write_relay_data(writer: &mut Writer<'_>, lease: Lease<'_>) {
-    let path = lease.details.path();
-    if let Some(sender) = path.sender().filter(|_| !path.relay_message().is_empty()) {
+    let (sender, path) = (lease.details.path().sender(), lease.details.path().to_path());
+    if let Some(sender) = sender.filter(|_| !path.relay_message().is_empty()) {
         writer.relay_data(*sender.ip(), path.relay_message());
     }
 }

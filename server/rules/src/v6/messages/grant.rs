@@ -13,7 +13,6 @@ use replication_ledger::{
     Prefix6, Refusal, VALID_SECONDS_MIN, is_new_conflict,
 };
 use server_wire::v6::MessageType;
-use std::sync::Arc;
 
 /// Returns the answer that gives this lease to the IA of the search.
 pub(super) fn granting<'m, V: LedgerView>(
@@ -67,7 +66,7 @@ pub(super) fn promise<'m, V: LedgerView>(
     let has_key = plan.reconfigure_key.is_some()
         || may_keep_key && plan.grants().filter_map(running).any(had_key);
     let grants = plan.ias.iter().filter_map(|ia| Some((ia.iaid, ia.lease.as_ref()?)));
-    let devices = std::iter::repeat_n(Arc::new(device(request)?), len);
+    let devices = std::iter::repeat_n(device(request)?, len);
     let mut commands = Vec::with_capacity(len);
     commands.extend(
         grants.zip(devices).map(|((iaid, grant), it)| command(request, iaid, grant, it, has_key)),
@@ -96,7 +95,7 @@ pub(super) fn conflict<V: LedgerView>(
     }
     // A client of another link cannot have used it there.
     search.configured(lease).ok()?;
-    let details = Details6::of(Arc::new(device(request).ok()?), lease, ia.sent.iaid);
+    let details = Details6::of(device(request).ok()?, lease, ia.sent.iaid);
     let bind = Bind::ipv6(key, ia.client.clone(), request.hardware, details);
     Some(Command::ReportConflict(Box::new(bind)))
 }
@@ -105,7 +104,7 @@ fn command(
     request: &Request<'_>,
     iaid: u32,
     grant: &Grant<'_>,
-    device: Arc<Device6>,
+    device: Device6,
     accepts_reconfigure: bool,
 ) -> Command {
     let Grant { choice, client, lifetimes } = grant;

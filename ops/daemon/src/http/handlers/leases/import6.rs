@@ -66,7 +66,7 @@ async fn post(
 fn values(record: &LeaseRecord6, globals: &Globals) -> Result<LeaseValues6, String> {
     let mut values = record.values().map_err(|mistakes| mistakes.join("; "))?;
     let vpn = number_of_vpn(globals, record.vpn.as_deref().unwrap_or_default());
-    values.details.device_mut().vpn = vpn.map_err(|error| format!("vpn: there is no {error}"))?;
+    values.details.device.set_vpn(vpn.map_err(|error| format!("vpn: there is no {error}"))?);
     Ok(values)
 }
 
@@ -91,7 +91,7 @@ fn lease(
     details.preferred_seconds = seconds(cltt, record.preferred_until).min(details.valid_seconds);
     let on_link = prefix.is_address().then_some(prefix.address).or(details.path().link_address());
     let subnet = on_link.and_then(|address| globals.settings.ipv6.subnet_of(vpn, address));
-    details.device_mut().link = subnet.map_or(details.link(), |subnet| subnet.prefix.address);
+    details.device.set_link(subnet.map_or(details.link(), |subnet| subnet.prefix.address));
     // [AV-S2] With another `identify_by`, the first renewal continues the lease by DUID and IAID.
     let client = ClientKey::ipv6(IaType::of(prefix), Identity6::Duid(details.duid(), details.iaid));
     // [AV-S5] The client counts from the old server's Reply.

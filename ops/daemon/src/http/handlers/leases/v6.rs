@@ -156,9 +156,9 @@ impl FamilyFilter for Filter6 {
 
     fn place_from(&self, binding: &Binding) -> Option<LeaseKey> {
         // All bindings of a space are in one VPN, and its addresses are in one /64.
-        let may_match = binding.ipv6().is_some_and(|Details6 { device, prefix, .. }| {
+        let may_match = binding.ipv6().is_some_and(|lease @ Details6 { prefix, .. }| {
             let is_near = |subnet: Prefix6| subnet.overlaps(&Prefix6::new(prefix.address, 64));
-            self.vpn.is_none_or(|own| own == device.vpn)
+            self.vpn.is_none_or(|own| own == lease.vpn())
                 && (!prefix.is_address() || self.subnet.is_none_or(is_near))
         });
         if may_match { Some(binding.address) } else { next_space(binding.address) }

@@ -77,7 +77,7 @@ fn each_query_gets_its_client_or_its_status() {
 fn a_client_on_several_links_is_answered_with_the_links() {
     let line = &mut connection();
     let mut red = on_link(1, 1, 4);
-    red.device_mut().vpn = Vpn::named(RED.into()).number();
+    red.device.set_vpn(Vpn::named(RED.into()).number());
     give(line.fixture(), &[on_link(1, 2, 2), on_link(1, 3, 3), red]);
     assert_eq!(outline(&ask(line, &[by_duid(1, ANY)])), "15 2::2 3::3");
     give(line.fixture(), &[on_link(1, 1, 1)]);
@@ -103,7 +103,7 @@ fn client_data_has_the_times_and_the_permitted_options() {
     let relayed = on_link(1, 1, 1);
     let path = RelayPath::new("[fe80::2]:546".parse().expect("an address"), &[]).expect("short");
     let mut direct = on_link(2, 1, 2);
-    direct.device_mut().path = path;
+    direct.device.set_path(path);
     give(line.fixture(), &[relayed.clone(), direct]);
     line.pass(100);
     let answer = ask(line, &[by_duid(1, ANY)]);
@@ -115,7 +115,7 @@ fn client_data_has_the_times_and_the_permitted_options() {
     let all_of = |number| [by(2, ANY, &[&option(1, &[0, 9, number])[..], &wanted].concat())];
     let answer = ask(line, &all_of(1));
     assert_eq!(codes(client_data(&answer)), [1, 5, 46, 23, 37, 39, 47]);
-    let relay_data = [&REQUESTOR.octets()[..], relayed.path().relay_message()].concat();
+    let relay_data = [&REQUESTOR.octets()[..], relayed.path().to_path().relay_message()].concat();
     assert_eq!(client_data(&answer).get(OptionCode::LQ_RELAY_DATA), Some(&relay_data[..]));
     line.configure(|settings| settings.permitted_options = Some(vec![6]));
     assert_eq!(codes(client_data(&ask(line, &all_of(2)))), [1, 5, 46, 23]);
@@ -127,7 +127,7 @@ fn a_copied_duid_does_not_draw_a_prefix_to_another_line() {
     subscribe(line.fixture(), 1);
     line.pass(10);
     let mut clone = on_link(1, 1, 2);
-    clone.device_mut().path = on_link(2, 1, 2).path().clone();
+    clone.device.set_path(on_link(2, 1, 2).path().to_path());
     give(line.fixture(), &[clone]);
     let answer = ask(line, &[by_address(delegated(1).address), option(6, &[0, 37])]);
     assert_eq!(outline(&answer), "15 100:100:: 1::1");
