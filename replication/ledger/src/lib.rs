@@ -59,6 +59,7 @@ pub use leases::binding::{
 };
 pub use leases::claim::{Claim, Claim6};
 pub use leases::details::{Details, REPLY_SECONDS, VALID_SECONDS_MIN};
+pub use leases::details4::Details4;
 pub use leases::details6::Details6;
 pub use leases::device::Device;
 pub use leases::device6::{Attachment, Device6};

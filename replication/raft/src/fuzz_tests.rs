@@ -94,11 +94,7 @@ fn merge() -> Merge {
         base_index: 5,
         reservation: None,
         giaddr: [10, 0, 0, 1].into(),
-        details: Details::V4 {
-            relay_agent_information: vec![1, 1, 7].into(),
-            host_name: vec![b'h'].into(),
-            vendor_class_identifier: Vec::new().into(),
-        },
+        details: Details::ipv4(&[1, 1, 7], b"h", &[]),
         classes: Default::default(),
         names: RequestedNames::Unsaid,
     };

@@ -24,7 +24,7 @@ pub(super) struct Slot {
 }
 
 // Each further octet takes a megabyte for a million subscribers.
-const _: () = assert!(size_of::<Slot>() <= 176);
+const _: () = assert!(size_of::<Slot>() <= 168);
 
 /// The set that has a slot: `near_due`, `near_over`, `ended` or none of them.
 #[derive(Clone, Copy, PartialEq, Eq)]

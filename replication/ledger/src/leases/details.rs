@@ -1,6 +1,6 @@
 //! The part of a lease that differs between IPv4 and IPv6.
 
-use crate::{Details6, Octets, relay_sub_option};
+use crate::{Details4, Details6, Octets, relay_sub_option};
 
 /// An IPv6 promise lasts this much longer than its valid lifetime, because the client counts from
 /// the reception of the reply [AV-S5].
@@ -11,15 +11,8 @@ pub const VALID_SECONDS_MIN: u32 = 60;
 /// The details of a lease. They are `V6` exactly if the client key is one of IPv6.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Details {
-    /// Options of a DHCPv4 client, without code and length. Missing ones are empty.
-    V4 {
-        /// Option 82.
-        relay_agent_information: Octets,
-        /// Option 12 as the client sent it, else the name of its option 81 as text.
-        host_name: Octets,
-        /// Option 60.
-        vendor_class_identifier: Octets,
-    },
+    /// Options of a DHCPv4 client.
+    V4(Details4),
     /// An address or a prefix, and its client.
     V6(Details6),
 }
@@ -32,17 +25,22 @@ impl Default for Details {
 }
 
 impl Details {
+    /// A DHCPv4 client with options 82, 12 and 60. `host_name` may also be the name of option 81 as
+    /// text. Missing options are empty.
+    pub fn ipv4(relay_agent_information: &[u8], host_name: &[u8], vendor_class: &[u8]) -> Details {
+        Details::V4(Details4::new([relay_agent_information, host_name, vendor_class]))
+    }
+
     /// A DHCPv4 client of which only option 82 is known.
     pub fn relayed(relay_agent_information: Octets) -> Details {
-        let (host_name, vendor_class_identifier) = Default::default();
-        Details::V4 { relay_agent_information, host_name, vendor_class_identifier }
+        Details::ipv4(&relay_agent_information, &[], &[])
     }
 
     /// The details of an IPv6 lease.
     #[inline]
     pub fn v6(&self) -> Option<&Details6> {
         match self {
-            Details::V4 { .. } => None,
+            Details::V4(_) => None,
             Details::V6(lease) => Some(lease),
         }
     }
@@ -51,7 +49,7 @@ impl Details {
     #[inline]
     pub fn relay_agent_information(&self) -> &[u8] {
         match self {
-            Details::V4 { relay_agent_information, .. } => relay_agent_information,
+            Details::V4(lease) => lease.relay_agent_information(),
             Details::V6(_) => &[],
         }
     }
@@ -59,7 +57,7 @@ impl Details {
     /// The name that the client gave.
     pub fn host_name(&self) -> &[u8] {
         match self {
-            Details::V4 { host_name, .. } => host_name,
+            Details::V4(lease) => lease.host_name(),
             Details::V6(lease) => lease.host_name(),
         }
     }
@@ -67,7 +65,7 @@ impl Details {
     /// Option 60. Empty for IPv6.
     pub fn vendor_class_identifier(&self) -> &[u8] {
         match self {
-            Details::V4 { vendor_class_identifier, .. } => vendor_class_identifier,
+            Details::V4(lease) => lease.vendor_class_identifier(),
             Details::V6(_) => &[],
         }
     }
@@ -76,31 +74,15 @@ impl Details {
     #[inline]
     pub fn relay_sub_option(&self, code: u8) -> Option<&[u8]> {
         match self {
-            Details::V4 { relay_agent_information: it, .. } => relay_sub_option(it, code),
+            Details::V4(lease) => relay_sub_option(lease.relay_agent_information(), code),
             Details::V6(lease) => lease.path().sub_option(code),
         }
     }
 
     /// Takes the details of a newer message. Those that it lacks stay as they were.
     pub fn update(&mut self, newer: Details) {
-        let keep = |known: &mut Octets, new: Octets| {
-            if !new.is_empty() && *known != new {
-                *known = new;
-            }
-        };
         match (self, newer) {
-            (
-                Details::V4 { relay_agent_information, host_name, vendor_class_identifier },
-                Details::V4 {
-                    relay_agent_information: relay,
-                    host_name: name,
-                    vendor_class_identifier: vendor,
-                },
-            ) => {
-                keep(relay_agent_information, relay);
-                keep(host_name, name);
-                keep(vendor_class_identifier, vendor);
-            }
+            (Details::V4(known), Details::V4(newer)) => known.update(&newer),
             (Details::V6(known), Details::V6(newer)) if known.duid() == newer.duid() => {
                 known.update(newer);
             }

@@ -6,7 +6,7 @@ use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::net::Ipv6Addr;
 
-/// One IPv6 address or delegated prefix of one IA. It fits where an IPv4 lease has its options.
+/// One IPv6 address or delegated prefix of one IA. Its size sets that of all records.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Details6 {
     /// The delegated prefix, or the address as a /128.

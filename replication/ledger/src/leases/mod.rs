@@ -4,6 +4,7 @@ pub(crate) mod announced_import;
 pub(crate) mod binding;
 pub(crate) mod claim;
 pub(crate) mod details;
+pub(crate) mod details4;
 pub(crate) mod details6;
 pub(crate) mod device;
 pub(crate) mod device6;

@@ -3,11 +3,24 @@
 //! IPv4 records have the bytes of format 6, in which nothing names a family. The client key does,
 //! and comes early in each record. So it decides how the rest is read.
 
+use crate::types::short_octets::InlineOctets;
 use crate::{Bind, Binding, ClientDnsNames, ClientKey, Conflict, Details, Holding, JournalRecord};
 use serde::de::{self, SeqAccess, Visitor};
 use serde::ser::{self, SerializeTuple};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::fmt;
+
+/// The longest DHCPv4 option that is read without an allocation of its own.
+const USUAL_OPTION_LEN_MAX: usize = 94;
+
+/// Borrowed octets with the stored form of [`crate::Octets`].
+struct ByteString<'a>(&'a [u8]);
+
+impl Serialize for ByteString<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_bytes(self.0)
+    }
+}
 
 fn next<'de, T: Deserialize<'de>, A: SeqAccess<'de>>(fields: &mut A) -> Result<T, A::Error> {
     fields.next_element()?.ok_or_else(|| de::Error::custom("a field is missing"))
@@ -25,9 +38,7 @@ fn check_family<E: ser::Error>(client: &ClientKey, is_ipv6: bool) -> Result<(), 
 
 fn write_details<S: SerializeTuple>(details: &Details, fields: &mut S) -> Result<(), S::Error> {
     match details {
-        Details::V4 { relay_agent_information, host_name, vendor_class_identifier } => {
-            fields.serialize_element(&(relay_agent_information, host_name, vendor_class_identifier))
-        }
+        Details::V4(lease) => fields.serialize_element(&lease.options().map(ByteString)),
         Details::V6(lease) => fields.serialize_element(lease),
     }
 }
@@ -39,11 +50,8 @@ fn read_details<'de, A: SeqAccess<'de>>(
     if client.is_ipv6() {
         return next(fields).map(Details::V6);
     }
-    Ok(Details::V4 {
-        relay_agent_information: next(fields)?,
-        host_name: next(fields)?,
-        vendor_class_identifier: next(fields)?,
-    })
+    let mut option = || next::<InlineOctets<USUAL_OPTION_LEN_MAX>, A>(fields);
+    Ok(Details::ipv4(&option()?, &option()?, &option()?))
 }
 
 /// Implements `Deserialize` by a block that reads the fields. The names are those of format 6.

@@ -146,11 +146,7 @@ pub(crate) fn journal_record() -> JournalRecord {
         base_index: 17,
         reservation: Some(ReservationKey::Hardware(hardware)),
         giaddr: Ipv4Addr::new(10, 0, 0, 254),
-        details: Details::V4 {
-            relay_agent_information: vec![1, 1, 7].into(),
-            host_name: vec![b'h'].into(),
-            vendor_class_identifier: vec![b'v'].into(),
-        },
+        details: Details::ipv4(&[1, 1, 7], b"h", b"v"),
         classes: Default::default(),
         names: RequestedNames::Names(Box::new(records())),
     }

@@ -197,11 +197,7 @@ pub(super) fn lease_of(vpn: VpnNumber, number: u8) -> Bind {
         lease_seconds: if number == 0 { u32::MAX } else { 600 },
         reservation: None,
         giaddr: Ipv4Addr::new(10, 0, 0, 1),
-        details: Details::V4 {
-            relay_agent_information: vec![1, 1, number, 2, 2, b'r', b'1'].into(),
-            host_name: b"host\n".as_slice().into(),
-            vendor_class_identifier: Vec::new().into(),
-        },
+        details: Details::ipv4(&[1, 1, number, 2, 2, b'r', b'1'], b"host\n", &[]),
         classes: Default::default(),
         names: RequestedNames::Unsaid,
     }

@@ -25,11 +25,11 @@ fn site() -> Called {
     called.configure(SITE, 1);
     for (number, name) in (0..).zip(["pc", "Zoe-iPhone", "", "ann-iphone", "Printer"]) {
         called.member.promise(Bind {
-            details: Details::V4 {
-                relay_agent_information: vec![1, 1, number, 2, 2, b'r', b'1'].into(),
-                host_name: name.as_bytes().into(),
-                vendor_class_identifier: if number == 2 { &b"MSFT 5.0"[..] } else { &[] }.into(),
-            },
+            details: Details::ipv4(
+                &[1, 1, number, 2, 2, b'r', b'1'],
+                name.as_bytes(),
+                if number == 2 { b"MSFT 5.0" } else { &[] },
+            ),
             ..lease_of(VpnNumber::GLOBAL, number)
         });
     }

@@ -178,11 +178,11 @@ fn promise<'m, V: LedgerView>(
         lease_seconds,
         reservation: key,
         giaddr: message.header.giaddr,
-        details: Details::V4 {
-            relay_agent_information: request.relay.raw.into(),
-            host_name: requested_host_name(message),
-            vendor_class_identifier: message.vendor_class_identifier().unwrap_or_default().into(),
-        },
+        details: Details::ipv4(
+            request.relay.raw,
+            &requested_host_name(message),
+            message.vendor_class_identifier().unwrap_or_default(),
+        ),
         classes: request.inputs.classes.of(settings).filter_map(Class::limited).collect(),
         names: names::requested_names(message, &parameters, address.ip, lease_seconds, is_again),
     };

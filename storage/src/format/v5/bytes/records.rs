@@ -202,7 +202,7 @@ impl Frozen for Details {
 
     fn today(self) -> today::Details {
         let Details(relay_agent_information, host_name, vendor_class_identifier) = self;
-        today::Details::V4 { relay_agent_information, host_name, vendor_class_identifier }
+        today::Details::ipv4(&relay_agent_information, &host_name, &vendor_class_identifier)
     }
 }
 

@@ -15,8 +15,8 @@ use ops_api::leases::{LEASES_PATH, LeaseImport, LeaseRecord, LeftOut};
 use ops_api::tokens::Permission::Operate;
 use ops_config::{number_of_vpn, value, vpn_of_number};
 use replication_ledger::{
-    Bind, ClientKey, Details, ImportedLease, LedgerView, Octets, RequestedNames, Reserved,
-    Timestamp, VpnAddress,
+    Bind, ClientKey, Details, ImportedLease, LedgerView, RequestedNames, Reserved, Timestamp,
+    VpnAddress,
 };
 use std::net::Ipv4Addr;
 
@@ -112,11 +112,11 @@ fn lease(
         lease_seconds,
         reservation: None,
         giaddr: record.giaddr.unwrap_or(Ipv4Addr::UNSPECIFIED),
-        details: Details::V4 {
-            relay_agent_information,
-            host_name: value::client_octets(record.hostname.as_deref().unwrap_or_default()),
-            vendor_class_identifier: Octets::default(),
-        },
+        details: Details::ipv4(
+            &relay_agent_information,
+            &value::client_octets(record.hostname.as_deref().unwrap_or_default()),
+            &[],
+        ),
         classes: Default::default(),
         names: RequestedNames::Unsaid,
     };
