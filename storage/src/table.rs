@@ -37,6 +37,7 @@ use std::sync::Arc;
 mod change_order;
 mod counts_by_line;
 mod loading;
+mod number_map;
 mod pages;
 mod places;
 mod random_key;

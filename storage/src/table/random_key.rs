@@ -20,16 +20,11 @@ impl Hasher for KeyAsHash {
         }
     }
 
-    fn write_u32(&mut self, number: u32) {
-        self.0 = number.into();
-    }
-
     fn write_u64(&mut self, number: u64) {
         self.0 = number;
     }
 
-    // A hash table uses the highest and the lowest bits. Some keys have only the lower half, and
-    // some always have the lowest bit.
+    // A hash table uses the highest and the lowest bits.
     fn finish(&self) -> u64 {
         self.0.wrapping_mul(0x9e37_79b9_7f4a_7c15).rotate_left(32)
     }

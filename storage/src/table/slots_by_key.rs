@@ -13,22 +13,20 @@
 //! Other keys may have the same hash, so readers must compare the values. A record must be removed
 //! under the age that it was added with.
 
+use super::number_map::NumberMap;
 use super::places::{FewSlots, Places};
-use super::random_key::KeyAsHash;
 use super::slab::Slab;
 use replication_ledger::Binding;
 use std::cmp::Ordering;
-use std::collections::hash_map::{Entry, HashMap};
-use std::hash::BuildHasherDefault;
 use std::num::NonZeroU32;
 
-/// Number of small hash tables. Each doubles at its 897th key. With 1,024 of them, that would
+/// Number of small hash tables. Each doubles at its 890th key. With 1,024 of them, that would
 /// happen just before a million subscribers, for whom the server is made.
 const SHARDS_LEN: usize = 1280;
 
 /// Slots by the hash of a key of their records.
 pub(super) struct SlotsByKey {
-    shards: Vec<HashMap<u32, PackedSlots, BuildHasherDefault<KeyAsHash>>>,
+    shards: Vec<NumberMap>,
     /// The records of keys that several records share.
     shared: Vec<Places>,
     /// Positions in `shared` that are not in use.
@@ -117,22 +115,27 @@ impl PartialOrd for Age {
 
 impl Default for SlotsByKey {
     fn default() -> SlotsByKey {
-        let shards = vec![HashMap::default(); SHARDS_LEN];
+        let shards = vec![NumberMap::default(); SHARDS_LEN];
         SlotsByKey { shards, shared: Vec::new(), unused: Vec::new() }
     }
 }
 
 impl SlotsByKey {
+    fn get(&self, hash: u64) -> Option<Slots> {
+        self.shards[shard_of(hash)].get(hash as u32).map(|packed| PackedSlots(packed).get())
+    }
+
+    fn set(&mut self, hash: u64, slots: Slots) {
+        self.shards[shard_of(hash)].set(hash as u32, PackedSlots::from(slots).0);
+    }
+
     /// Inserts a record under its present age. Returns the others with this hash, if they are few.
     pub(super) fn insert(&mut self, hash: u64, slot: u32, slab: &Slab) -> Option<FewSlots> {
-        let mut entry = match self.shards[shard_of(hash)].entry(hash as u32) {
-            Entry::Vacant(entry) => {
-                entry.insert(Slots::One(slot).into());
-                return Some(FewSlots::EMPTY);
-            }
-            Entry::Occupied(entry) => entry,
+        let Some(known) = self.get(hash) else {
+            self.set(hash, Slots::One(slot));
+            return Some(FewSlots::EMPTY);
         };
-        let position = match entry.get().get() {
+        let position = match known {
             Slots::One(other) => {
                 let position = self.unused.pop().unwrap_or_else(|| {
                     self.shared.push(Places::Few(FewSlots::EMPTY));
@@ -140,7 +143,7 @@ impl SlotsByKey {
                     self.shared.len() as u32 - 1
                 });
                 self.shared[position as usize] = Places::Few(FewSlots::one(other));
-                entry.insert(Slots::Several(position).into());
+                self.set(hash, Slots::Several(position));
                 position
             }
             Slots::Several(position) => position,
@@ -154,39 +157,30 @@ impl SlotsByKey {
     /// Inserts many records, one table after the other, so that each is in the processor's cache.
     pub(super) fn insert_all(&mut self, mut records: Vec<(u64, u32)>, slab: &Slab) {
         records.sort_unstable_by_key(|(hash, _)| shard_of(*hash));
-        for records in records.chunk_by(|(one, _), (next, _)| shard_of(*one) == shard_of(*next)) {
-            self.shards[shard_of(records[0].0)].reserve(records.len());
-            for (hash, slot) in records {
-                self.insert(*hash, *slot, slab);
-            }
+        for (hash, slot) in records {
+            self.insert(hash, slot, slab);
         }
     }
 
     /// Removes a record that was inserted under this age. Returns the others, if they are few.
     pub(super) fn remove(&mut self, hash: u64, age: Age, slot: u32) -> Option<FewSlots> {
-        let Entry::Occupied(mut entry) = self.shards[shard_of(hash)].entry(hash as u32) else {
+        let Some(Slots::Several(position)) = self.get(hash) else {
+            self.shards[shard_of(hash)].remove(hash as u32);
             return Some(FewSlots::EMPTY);
         };
-        match entry.get().get() {
-            Slots::One(_) => {
-                entry.remove();
-                Some(FewSlots::EMPTY)
-            }
-            Slots::Several(position) => {
-                let records = &mut self.shared[position as usize];
-                records.remove(Place(age, slot));
-                if let Some(slot) = records.only() {
-                    entry.insert(Slots::One(slot).into());
-                    self.unused.push(position);
-                }
-                records.few()
-            }
+        let records = &mut self.shared[position as usize];
+        records.remove(Place(age, slot));
+        let others = records.few();
+        if let Some(slot) = records.only() {
+            self.set(hash, Slots::One(slot));
+            self.unused.push(position);
         }
+        others
     }
 
     /// Brings the place of this hash into the processor's cache.
     pub(super) fn prefetch(&self, hash: u64) {
-        std::hint::black_box(self.shards[shard_of(hash)].contains_key(&(hash as u32)));
+        self.shards[shard_of(hash)].prefetch(hash as u32);
     }
 
     /// Returns the slots with this hash, if they are few.
@@ -222,7 +216,7 @@ impl SlotsByKey {
 
     /// Returns the few slots with this hash, or the places of many.
     fn find_all(&self, hash: u64) -> (FewSlots, Option<&Places>) {
-        match self.shards[shard_of(hash)].get(&(hash as u32)).map(|slots| slots.get()) {
+        match self.get(hash) {
             None => (FewSlots::EMPTY, None),
             Some(Slots::One(slot)) => (FewSlots::one(slot), None),
             Some(Slots::Several(position)) => match &self.shared[position as usize] {
