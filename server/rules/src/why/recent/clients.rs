@@ -21,7 +21,8 @@ pub struct RecentClients<F: Family = V4> {
     sets_len: usize,
     /// The keys are separate from the slots, so that few octets are read to find a client.
     keys: Vec<[Key; CLIENTS_PER_SET]>,
-    slots: Vec<[Slot<F>; CLIENTS_PER_SET]>,
+    /// Free places have no slot. Most of those for clients without a lease are free.
+    slots: Vec<[Option<Box<Slot<F>>>; CLIENTS_PER_SET]>,
     labels: Labels,
 }
 
@@ -79,7 +80,7 @@ impl<F: Family> RecentClients<F> {
     fn allocate(&mut self) {
         if self.keys.is_empty() {
             self.keys = vec![Default::default(); self.sets_len];
-            self.slots = vec![[Slot::default(); CLIENTS_PER_SET]; self.sets_len];
+            self.slots = vec![Default::default(); self.sets_len];
         }
     }
 
@@ -91,13 +92,15 @@ impl<F: Family> RecentClients<F> {
         // The table is larger than the processor's cache. In a short loop the reads of many messages
         // overlap: first those of their sets, then those of the clients that are known.
         for message in messages {
-            let keys = &self.keys[self.set_of(message)];
-            black_box((keys[0], keys[CLIENTS_PER_SET - 1]));
+            let set = self.set_of(message);
+            for place in [0, CLIENTS_PER_SET - 1] {
+                black_box((self.keys[set][place], self.slots[set][place].is_some()));
+            }
         }
         for message in messages {
             let set = self.set_of(message);
             if let Some(place) = self.keys[set].iter().position(|key| key.is_of(message.client)) {
-                black_box(self.slots[set][place]);
+                black_box(self.slots[set][place].as_deref().copied());
             }
         }
         messages.iter().for_each(|message| self.add(message));
@@ -123,7 +126,7 @@ impl<F: Family> RecentClients<F> {
             // The client gets a lease, so it now counts in the other half.
             Some(place) => {
                 if let Some(full) = replaced(keys, has_lease) {
-                    keys[full] = Key::default();
+                    (keys[full], slots[full]) = (Key::default(), None);
                 }
                 place
             }
@@ -133,9 +136,10 @@ impl<F: Family> RecentClients<F> {
                 .unwrap_or_default(),
         };
         keys[place] = Key::new(message, has_lease);
-        match known {
-            Some(_) => slots[place].add(message, labels),
-            None => slots[place] = Slot::new(message, labels),
+        match &mut slots[place] {
+            Some(slot) if known.is_some() => slot.add(message, labels),
+            Some(slot) => **slot = Slot::new(message, labels),
+            free => *free = Some(Box::new(Slot::new(message, labels))),
         }
     }
 
@@ -146,9 +150,8 @@ impl<F: Family> RecentClients<F> {
 
     /// Returns the clients in one part of the table that the search matches.
     pub fn search(&self, part: usize, wanted: &ClientSearch<F>) -> Vec<RecentClient<F>> {
-        let sets = self.keys.iter().zip(&self.slots).skip(part * SETS_PER_PART).take(SETS_PER_PART);
-        let places = sets.flat_map(|(keys, slots)| keys.iter().zip(slots));
-        let used = places.filter(|(key, _)| **key != Key::default()).map(|(_, slot)| slot);
+        let sets = self.slots.iter().skip(part * SETS_PER_PART).take(SETS_PER_PART);
+        let used = sets.flatten().flatten();
         used.filter(|slot| self.is_wanted(slot, wanted)).map(|slot| self.shown(slot)).collect()
     }
 
@@ -176,7 +179,7 @@ impl<F: Family> RecentClients<F> {
         let mut exchanges: Vec<Exchange<F>> = slot
             .used()
             .map(|kept| Exchange {
-                at_millis: kept.at_millis,
+                at_millis: u64::from_ne_bytes(kept.at_millis),
                 count: kept.count,
                 message: label(kept.labels[0]),
                 relay: kept.relay,
@@ -227,7 +230,7 @@ impl Key {
     }
 }
 
-/// One client: 256 bytes for DHCPv4.
+/// One client: 256 bytes for DHCPv4, and 512 for DHCPv6.
 #[derive(Clone, Copy, Debug, Default)]
 struct Slot<F: Family = V4> {
     facts: ClientFacts<F>,
@@ -236,7 +239,8 @@ struct Slot<F: Family = V4> {
 
 #[derive(Clone, Copy, Debug)]
 struct KeptExchange<F: Family> {
-    at_millis: u64,
+    /// The bytes of a `u64`, whose alignment would put a DHCPv6 slot into the next size class.
+    at_millis: [u8; 8],
     /// 0 if there is none.
     count: u32,
     relay: F::Address,
@@ -248,14 +252,14 @@ struct KeptExchange<F: Family> {
 impl<F: Family> Default for KeptExchange<F> {
     fn default() -> Self {
         let (relay, address) = (F::NO_ADDRESS, F::NO_LEASES);
-        KeptExchange { at_millis: 0, count: 0, relay, address, labels: [0; 3] }
+        KeptExchange { at_millis: [0; 8], count: 0, relay, address, labels: [0; 3] }
     }
 }
 
 impl<F: Family> KeptExchange<F> {
     fn new(message: &ClientMessage<F>, labels: [u8; 3], count: u32) -> KeptExchange<F> {
         let ClientMessage { at_millis, relay, address, .. } = *message;
-        KeptExchange { at_millis, count, relay, address, labels }
+        KeptExchange { at_millis: at_millis.to_ne_bytes(), count, relay, address, labels }
     }
 }
 

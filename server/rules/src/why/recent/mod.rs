@@ -8,7 +8,7 @@
 //!
 //! Anybody can send in the name of a client, and so change its data here. Against floods of
 //! invented clients:
-//! - All memory is allocated with the first message.
+//! - The number of places is fixed, and so is the size of each.
 //! - Clients with a lease and clients without one have separate places. So invented hardware
 //!   addresses replace only clients without a lease.
 //! - The hashes are keyed, so nobody can choose which client an invented one replaces.

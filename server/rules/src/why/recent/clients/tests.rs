@@ -64,6 +64,17 @@ fn invented(number: u32) -> Ask {
 #[test]
 fn a_client_fills_exactly_its_octets() {
     assert_eq!(size_of::<Slot>(), 256);
+    assert!(size_of::<Slot<super::super::V6>>() <= 512);
+}
+
+#[test]
+fn free_places_take_no_memory() {
+    let mut fixture = Fixture::new(CLIENTS_PER_SET);
+    for number in 1..=40 {
+        fixture.drop(&Ask::discover(number), DropReason::NoAddress);
+        fixture.lease(&Ask::selecting(number, OTHER_ID, ip("10.0.0.10")), ip("10.0.0.10"));
+    }
+    assert_eq!(fixture.table.slots[0].iter().flatten().count(), CLIENTS_PER_SET / 2);
 }
 
 #[test]
