@@ -55,7 +55,14 @@ survives() { # TEXT IP-COMMAND...
   check "routes, neighbours and groups return after $1" within 10 is_repaired
 }
 table_handles() { inside relay nft -a list ruleset | grep ^table; }
-handles=$(table_handles)
+packet_sockets() { inside relay cat /proc/net/packet | awk '{ print $NF }'; }
+handles=$(table_handles) sockets=$(packet_sockets)
+inside relay ip link set s1 down
+check "a link that is down counts as unserved, like ppp0 and ppp1" within 10 has_unserved 3
+inside relay ip link set s1 up
+check "its routes, neighbours and groups return with it" within 10 is_repaired
+check "it is served again" lease_lines 2
+check "by the same sockets" test "$sockets" = "$(packet_sockets)"
 survives "an MTU below the minimum of IPv6" "link set s1 mtu "{1200,1500}
 survives "the same while it is down" "link set s1 "{down,"mtu 1200","mtu 1500",up}
 survives "a new MAC address" "link set s1 address 02:00:00:00:00:71"
@@ -66,7 +73,19 @@ check "the guard learns a new IPv4 address" within 10 is_own leasehold 10.99.0.1
 check "and a new IPv6 address" within 10 is_own leasehold6 2001:db8:99::1
 check "none of this recreates its tables" test "$handles" = "$(table_handles)"
 check "both lines are still served" lease_lines 2
-survives "the interface was recreated" "link delete s1" "link add s1 up type veth peer name spare" "link set spare up"
+mac=$(inside client1 cat /sys/class/net/c1/address)
+recreate() { # TEXT INDEX
+  while_paused "$(cat "$STATE/relay.pid")" relay "link delete s1" \
+    "link add s1 index $2 up type veth peer name c1 index 700 address $mac netns $LAB-client1"
+  inside client1 ip link set c1 up
+  check "an interface that is recreated $1 is repaired" within 10 is_repaired
+  check "and served" lease_lines 2
+}
+recreate "with a new index" 701
+recreate "with the same index" 701
+inside relay ip link set s1 down
+within 10 has_unserved 3
+recreate "while it is down" 701
 
 while read -r _ lease; do
   server admin server1 lease release --yes "$lease" &>>"$WORK/checks.out"

@@ -7,13 +7,14 @@ use crate::interfaces::{ChangedInterfaces, ETHERNET};
 use nix::errno::Errno;
 use nix::libc;
 use nix::sys::socket::sockopt::{RcvBuf, RcvBufForce, ReceiveTimeout, SndBuf, SndBufForce};
-use nix::sys::socket::{LinkAddr, MsgFlags, recv, recvmsg, setsockopt};
+use nix::sys::socket::{
+    LinkAddr, MsgFlags, SockaddrStorage, getsockname, recv, recvmsg, setsockopt,
+};
 use nix::sys::time::TimeVal;
 use socket2::{Domain, SockAddr, SockAddrStorage, SockFilter, SockRef, Socket, Type};
 use std::io::{self, IoSliceMut};
 use std::net::Ipv6Addr;
 use std::os::fd::{AsFd, AsRawFd, OwnedFd};
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 /// ETH_P_IP.
@@ -62,9 +63,6 @@ pub struct PacketSocket<S = Socket> {
     /// Holds the memberships in multicast groups.
     groups: Option<(Socket, &'static [Ipv6Addr])>,
     index: u32,
-    /// True after the interface went down or was deleted. A socket of a deleted interface never
-    /// receives again.
-    was_down: AtomicBool,
 }
 
 impl PacketSocket {
@@ -118,7 +116,7 @@ impl PacketSocket {
             Wanted::DhcpTraffic6 => (ETHERTYPE_ALL, join(&[ALL_AGENTS])?),
         };
         socket.bind(&link_address(index, ethertype, ETHERNET_BROADCAST))?;
-        Ok(PacketSocket { socket, groups, index, was_down: AtomicBool::new(false) })
+        Ok(PacketSocket { socket, groups, index })
     }
 
     /// Makes the socket non-blocking, and hands its descriptor to a type of an event loop.
@@ -129,19 +127,21 @@ impl PacketSocket {
         self,
         register: impl FnOnce(OwnedFd) -> io::Result<S>,
     ) -> io::Result<PacketSocket<S>> {
-        let PacketSocket { socket, groups, index, was_down } = self;
+        let PacketSocket { socket, groups, index } = self;
         socket.set_nonblocking(true)?;
-        Ok(PacketSocket { socket: register(socket.into())?, groups, index, was_down })
+        Ok(PacketSocket { socket: register(socket.into())?, groups, index })
     }
 }
 
 impl<S: AsFd + AsRawFd> PacketSocket<S> {
-    /// Returns false after the interface went down or was deleted, even if another one has its
-    /// number now.
+    /// Returns false after the interface was deleted, even if another one has its number now. The
+    /// kernel unbinds the socket then. If the interface only goes down, the socket stays bound.
     fn serves(&self, index: u32) -> bool {
-        // The kernel reports the error once: either here or when the socket receives.
-        let failed = SockRef::from(&self.socket).take_error().is_ok_and(|error| error.is_some());
-        self.index == index && !failed && !self.was_down.load(Ordering::Relaxed)
+        // The pending error of an interface that went down would make the next send fail.
+        let _ = SockRef::from(&self.socket).take_error();
+        // The address is shorter than `LinkAddr` accepts.
+        let bound = getsockname::<SockaddrStorage>(self.socket.as_raw_fd());
+        bound.is_ok_and(|it| it.as_link_addr().map(LinkAddr::ifindex) == Some(index as usize))
     }
 
     /// Restores the multicast memberships if the interface has changed. Returns false if the socket
@@ -172,11 +172,7 @@ impl<S: AsFd + AsRawFd> PacketSocket<S> {
     /// if `may_wait` is true.
     pub fn receive(&self, buffer: &mut [u8], may_wait: bool) -> Result<usize, Errno> {
         let wait = if may_wait { MsgFlags::empty() } else { MsgFlags::MSG_DONTWAIT };
-        let received = recv(self.socket.as_raw_fd(), buffer, wait | MsgFlags::MSG_TRUNC);
-        if received == Err(Errno::ENETDOWN) {
-            self.was_down.store(true, Ordering::Relaxed);
-        }
-        received
+        recv(self.socket.as_raw_fd(), buffer, wait | MsgFlags::MSG_TRUNC)
     }
 
     /// Returns the state of the receive queue.
@@ -215,11 +211,7 @@ impl<S: AsFd + AsRawFd> PacketSocket<S> {
             &mut parts,
             None,
             flags | MsgFlags::MSG_TRUNC,
-        );
-        if matches!(received, Err(Errno::ENETDOWN)) {
-            self.was_down.store(true, Ordering::Relaxed);
-        }
-        let received = received?;
+        )?;
         let sender = received.address.map(|address| Sender {
             // Interface indexes have 32 bits.
             interface: address.ifindex() as u32,

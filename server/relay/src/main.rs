@@ -180,7 +180,7 @@ fn print_warnings(file: &Path, settings: &ConcentratorSettings) -> bool {
 
 /// Uses one thread, because waking a second one takes longer than handling a message.
 fn runtime() -> Result<tokio::runtime::Runtime> {
-    /// Limits the threads that close packet sockets when many interfaces go down together.
+    /// Limits the threads that close packet sockets when many interfaces are deleted together.
     const BLOCKING_THREADS_MAX: usize = 64;
     let mut builder = tokio::runtime::Builder::new_current_thread();
     Ok(builder.max_blocking_threads(BLOCKING_THREADS_MAX).enable_all().build()?)

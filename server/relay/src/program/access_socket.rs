@@ -55,8 +55,8 @@ impl AccessSocket {
         self.socket()?.send(packet, to, false)
     }
 
-    /// Ends the receiving task, which would otherwise keep the socket open: an interface that goes
-    /// down does not make its socket readable.
+    /// Ends the receiving task, which would otherwise keep the socket open: an interface that is
+    /// deleted does not make its socket readable.
     pub(crate) fn retire(&self) {
         self.socket.iter().for_each(PacketSocket::leave_groups);
         self.retired.notify_one();
@@ -65,8 +65,8 @@ impl AccessSocket {
 
 impl Drop for AccessSocket {
     fn drop(&mut self) {
-        // Closing a packet socket blocks for an RCU grace period. On the event loop, a trunk with
-        // many VLANs going down would stall all other interfaces for seconds.
+        // Closing a packet socket blocks for an RCU grace period. On the event loop, deleting a
+        // trunk with many VLANs would stall all other interfaces for seconds.
         let socket = self.socket.take();
         self.runtime.spawn_blocking(move || drop(socket));
     }

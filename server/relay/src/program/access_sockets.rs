@@ -10,7 +10,7 @@ pub(crate) struct AccessSockets<A> {
     open: Box<[RwLock<Option<OpenSocket<A>>>]>,
 }
 
-/// The socket of an interface that is up.
+/// The socket of an interface.
 #[derive(Clone, Debug)]
 pub(crate) struct OpenSocket<A> {
     pub(crate) socket: Arc<AccessSocket>,
@@ -18,6 +18,10 @@ pub(crate) struct OpenSocket<A> {
     pub(crate) source: A,
     /// The kernel's index of the interface.
     pub(crate) index: u32,
+    pub(crate) is_ethernet: bool,
+    /// The interface is down or lacks an address. Its socket and task are kept, because replacing
+    /// thousands of them after each outage of a trunk is slow and fragments the heap.
+    pub(crate) is_suspended: bool,
 }
 
 impl<A: Clone> AccessSockets<A> {
@@ -26,8 +30,13 @@ impl<A: Clone> AccessSockets<A> {
         AccessSockets { open: (0..interfaces_len).map(|_| RwLock::new(None)).collect() }
     }
 
-    /// Returns the socket of an interface.
+    /// Returns the socket of an interface that is being served.
     pub(crate) fn get(&self, interface: InterfaceIndex) -> Option<OpenSocket<A>> {
+        self.get_any(interface).filter(|open| !open.is_suspended)
+    }
+
+    /// Returns the socket of an interface, even if it is suspended.
+    pub(crate) fn get_any(&self, interface: InterfaceIndex) -> Option<OpenSocket<A>> {
         // A thread that panics ends the program.
         self.open[usize::from(interface.0)].read().ok()?.clone()
     }

@@ -84,7 +84,7 @@ pub(crate) async fn update<F: Relaying>(
         let is_unchanged =
             |it: &Interface| !changed.contains(it.index) && before.get(interface) == Some(it);
         if survey.get(interface).is_some_and(is_unchanged)
-            && device.borrow().sockets.access.get(interface).is_some()
+            && device.borrow().sockets.access.get_any(interface).is_some()
         {
             continue;
         }
@@ -99,7 +99,7 @@ pub(crate) async fn update<F: Relaying>(
                 F::NAME
             );
         }
-        let state = survey.get(interface).filter(|it| it.is_up && problem(survey).is_none());
+        let state = survey.get(interface).filter(|_| problem(survey).is_none());
         if let Err(error) = open_or_close(device, interface, state, changed) {
             report_refusal(name, &error);
         }
@@ -120,7 +120,7 @@ pub(crate) async fn await_kernel<F: Relaying>(device: Option<&SharedDevice<F>>) 
     let _ = done.await;
 }
 
-/// `state` is `None` if the interface cannot be served.
+/// `state` is `None` if the interface is missing or unsupported.
 fn open_or_close<F: Relaying>(
     shared: &SharedDevice<F>,
     interface: InterfaceIndex,
@@ -129,27 +129,33 @@ fn open_or_close<F: Relaying>(
 ) -> io::Result<()> {
     let device = shared.borrow();
     let (settings, sockets) = (&device.tracker.settings, &device.sockets.access);
-    let (name, before) = (&settings.interface(interface).name, sockets.get(interface));
-    let source = state.and_then(|state| F::reply_source(settings, interface, state));
+    let (name, before) = (&settings.interface(interface).name, sockets.get_any(interface));
+    let was_served = before.as_ref().is_some_and(|open| !open.is_suspended);
+    let kept = before.filter(|open| state.is_some_and(|it| open.socket.resume(it.index, changed)));
+    let source =
+        state.filter(|it| it.is_up).and_then(|state| F::reply_source(settings, interface, state));
     let Some((&Interface { index, is_ethernet, .. }, source)) = state.zip(source) else {
-        if before.is_some() {
-            sockets.set(interface, None);
+        sockets.set(interface, kept.map(|open| OpenSocket { is_suspended: true, ..open }));
+        if was_served {
             F::went_down(name);
         }
         return Ok(());
     };
-    if let Some(open) = before
-        && open.socket.resume(index, changed)
-    {
-        sockets.set(interface, Some(OpenSocket { source, ..open }));
-        return Ok(());
+    let comes_up = !was_served || kept.is_none();
+    let socket = if let Some(open) = kept {
+        open.socket
+    } else {
+        // The old socket must leave its groups before the new one joins them.
+        sockets.set(interface, None);
+        let socket = Arc::new(AccessSocket::open(index, F::WANTED)?);
+        spawn_local(receive(Rc::clone(shared), interface, Arc::clone(&socket)));
+        socket
+    };
+    let open = OpenSocket { socket, source, index, is_ethernet, is_suspended: false };
+    sockets.set(interface, Some(open));
+    if comes_up {
+        F::came_up(settings, name, source);
     }
-    // The old socket must leave its groups before the new one joins them.
-    sockets.set(interface, None);
-    let socket = Arc::new(AccessSocket::open(index, F::WANTED)?);
-    sockets.set(interface, Some(OpenSocket { socket: Arc::clone(&socket), index, source }));
-    spawn_local(receive(Rc::clone(shared), interface, socket, is_ethernet));
-    F::came_up(settings, name, source);
     Ok(())
 }
 

@@ -28,11 +28,10 @@ pub(crate) async fn receive<F: Relaying>(
     device: SharedDevice<F>,
     interface: InterfaceIndex,
     socket: Arc<AccessSocket>,
-    is_ethernet: bool,
 ) {
     let receiving = async {
         while socket.readable().await? {
-            let received = receive_batch(&mut device.borrow_mut(), interface, &socket, is_ethernet);
+            let received = receive_batch(&mut device.borrow_mut(), interface, &socket);
             device.borrow_mut().carry_out();
             received?;
             yield_now().await;
@@ -51,22 +50,24 @@ fn receive_batch<F: Relaying>(
     device: &mut Device<F>,
     interface: InterfaceIndex,
     socket: &AccessSocket,
-    is_ethernet: bool,
 ) -> io::Result<()> {
     // On the stack, so that idle interfaces hold no buffer.
     let mut buffer = [0; PACKET_LEN_MAX];
+    let served = device.sockets.access.get(interface);
     for _ in 0..BATCH_LEN {
         match socket.receive(&mut buffer) {
             Ok((len, hardware)) => {
+                // A suspended socket is drained.
+                let Some(open) = &served else { continue };
                 let sender = Sender { interface, hardware };
-                if is_ethernet && sender.is_point_to_point() {
+                if open.is_ethernet && sender.is_point_to_point() {
                     device.tracker.counters.count(Err(RelayDropReason::ForgedHardwareAddress));
                 } else if let Some(packet) = buffer.get(..len) {
                     F::take_packet(device, sender, packet);
                 }
             }
             Err(error) => match error.kind() {
-                // `links::update` reports an interface that went down, and retires its socket.
+                // `links::update` reports an interface that went down, and suspends its socket.
                 ErrorKind::WouldBlock | ErrorKind::NetworkDown => break,
                 ErrorKind::Interrupted => {}
                 _ => return Err(error),
