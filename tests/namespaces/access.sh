@@ -74,18 +74,30 @@ check "and a new IPv6 address" within 10 is_own leasehold6 2001:db8:99::1
 check "none of this recreates its tables" test "$handles" = "$(table_handles)"
 check "both lines are still served" lease_lines 2
 mac=$(inside client1 cat /sys/class/net/c1/address)
+refused() { inside relay nft list counter netdev "$1" "$2" | grep -o 'packets [0-9]*'; } # TABLE COUNTER
+refuses() { # SOURCE TABLE COUNTER
+  local before
+  before=$(refused "$2" "$3")
+  inside client1 python3 -B same_source.py "$mac" "$1" c1
+  [ "$(refused "$2" "$3")" != "$before" ]
+}
+is_guarded() { refuses 198.51.100.1 leasehold foreign && refuses 2001:db8:97::1 leasehold6 no_lease; }
 recreate() { # TEXT INDEX
   while_paused "$(cat "$STATE/relay.pid")" relay "link delete s1" \
     "link add s1 index $2 up type veth peer name c1 index 700 address $mac netns $LAB-client1"
   inside client1 ip link set c1 up
   check "an interface that is recreated $1 is repaired" within 10 is_repaired
   check "and served" lease_lines 2
+  check "and guarded" within 10 is_guarded
 }
 recreate "with a new index" 701
 recreate "with the same index" 701
 inside relay ip link set s1 down
 within 10 has_unserved 3
 recreate "while it is down" 701
+if printf '%s\n' 6.16 "$(uname -r)" | sort --check=quiet --version-sort; then
+  check "without new tables on this kernel" test "$handles" = "$(table_handles)"
+fi
 
 while read -r _ lease; do
   server admin server1 lease release --yes "$lease" &>>"$WORK/checks.out"

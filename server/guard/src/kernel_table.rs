@@ -195,6 +195,13 @@ impl<A: Copy + Ord> KernelTable<A> {
         check_room(refused, max)
     }
 
+    /// True if the loaded table also guards interfaces that are created or renamed later, as it
+    /// does since Linux 6.16. Only such kernels accept the name of a nonexistent interface.
+    pub fn guards_new_interfaces(&mut self) -> bool {
+        let answers = self.socket.request(&transaction::probe_missing_interface(&self.name));
+        matches!(answers.as_deref(), Ok([Acknowledgement { error: 0, .. }]))
+    }
+
     /// Changes the sources by the messages that `write` makes of each difference.
     pub(crate) fn change_by(
         &mut self,

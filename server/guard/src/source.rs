@@ -20,6 +20,8 @@ pub struct InvalidInterfaceName(String);
 impl InterfaceName {
     /// A name that no interface has, and that sorts before all others.
     pub(crate) const FIRST: InterfaceName = InterfaceName([0; INTERFACE_NAME_LEN]);
+    /// A name that is not empty, but that no interface can have.
+    pub(crate) const IMPOSSIBLE: InterfaceName = InterfaceName(*b"leasehold/probe\0");
 
     /// Returns the name, which may have octets that are not UTF-8, without its end.
     pub fn as_bytes(&self) -> &[u8] {

@@ -463,6 +463,15 @@ fn read_source_key(key: &[u8]) -> Option<PacketSource> {
     })
 }
 
+/// Returns a request to guard a nonexistent interface in a loaded table. The transaction has no
+/// end, so the kernel only checks it, as for `nft --check`.
+pub(crate) fn probe_missing_interface(table: &str) -> Vec<u8> {
+    let (mut probe, hook) = (Transaction::new(table), (INGRESS, &[InterfaceName::IMPOSSIBLE][..]));
+    probe.create_hook(TransactionStep::InterfaceChain, "probe", hook, FIRST_CHAIN);
+    probe.writer.acknowledge_last();
+    probe.writer.finish()
+}
+
 /// Returns a request for all tables.
 pub(crate) fn request_tables() -> Vec<u8> {
     let mut writer = NetlinkWriter::default();

@@ -114,16 +114,17 @@ impl<F: Forwarding> Filters<F> {
         let in_vpn =
             |vlan: &Vlan| Some((access.vpns.of_interface(access.find(vlan.parent)?), *vlan));
         let mut vlans = group(survey.vlans.iter().filter_map(in_vpn));
-        // Before Linux 6.16, a chain does not attach to an interface that is created later.
-        let lacks_chain = |it: &InterfaceIndex| {
+        let is_new = |it: &InterfaceIndex| {
             let [old, new] = [&before, survey].map(|survey| Some(survey.get(*it)?.index));
             new.is_some() && new != old && F::mode(access.settings.interface(*it)) != GuardMode::Off
         };
         let mut result = Ok(());
         for (vpn, filter) in &mut self.by_vpn {
             let (members, vlans) = (&filter.members, vlans.remove(vpn).unwrap_or_default());
-            if reload == Reload::Everything || members.iter().any(lacks_chain) {
+            if reload == Reload::Everything {
                 filter.loaded = None;
+            } else if reload == Reload::InterfaceReturned || members.iter().any(is_new) {
+                filter.loaded.take_if(|_| !filter.table.shared().guards_new_interfaces());
             }
             let guarded = guarded::<F>(access, members, is_open).collect();
             let ruleset = F::ruleset(Site { access, survey, members, guarded, vlans });

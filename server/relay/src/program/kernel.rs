@@ -62,6 +62,8 @@ pub(crate) enum Reload {
     Everything,
     /// Send only what has changed since the last load.
     Differences,
+    /// The same, but an interface has returned with its old index, and may have lost its chain.
+    InterfaceReturned,
 }
 
 /// Work for the thread.

@@ -69,9 +69,8 @@ pub(crate) async fn update<F: Relaying>(
 ) {
     let before = device.borrow_mut().set_survey(survey);
     if before != *survey || survey.indexes.iter().any(|index| changed.contains(*index)) {
-        // Before Linux 6.16, an interface that returns with the same index has lost its chain.
         let has_returned = !survey.indexes.is_disjoint(changed.removed());
-        let reload = if has_returned { Reload::Everything } else { Reload::Differences };
+        let reload = if has_returned { Reload::InterfaceReturned } else { Reload::Differences };
         device.borrow_mut().load_kernel(reload);
         device.borrow_mut().carry_out();
     }
