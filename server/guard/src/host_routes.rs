@@ -3,6 +3,7 @@
 
 use crate::error::GuardError;
 use crate::link_message::Link;
+use crate::links_by_name::LinksByName;
 use crate::netlink_message::{Acknowledgement, NetlinkMessage, NetlinkWriter};
 use crate::netlink_socket::NetlinkSocket;
 use crate::route_message::{self, HostOnLink};
@@ -27,7 +28,7 @@ pub struct HostRoutes {
     /// False if only neighbour entries are added.
     adds_routes: bool,
     /// The interfaces at the last [`HostRoutes::read`].
-    links: BTreeMap<InterfaceName, Link>,
+    links: LinksByName,
 }
 
 impl HostRoutes {
@@ -37,7 +38,7 @@ impl HostRoutes {
     /// The system gives no socket.
     pub fn open() -> Result<HostRoutes, GuardError> {
         let socket = NetlinkSocket::open(NETLINK_ROUTE)?;
-        Ok(HostRoutes { socket, adds_routes: true, links: by_name(&links()?) })
+        Ok(HostRoutes { socket, adds_routes: true, links: LinksByName::new(&links()?) })
     }
 
     /// Does the same for interfaces with a subnet, whose subscribers need no route.
@@ -56,7 +57,7 @@ impl HostRoutes {
     /// See [`GuardError`].
     pub fn read(&mut self) -> Result<Vec<PacketSource>, GuardError> {
         let links = links()?;
-        self.links = by_name(&links);
+        self.links = LinksByName::new(&links);
         let mut routes = BTreeSet::new();
         dump(&mut self.socket, &route_message::request_routes(), |message| {
             routes.extend(route_message::read_route(message));
@@ -163,10 +164,6 @@ pub(crate) fn dump(
         0 => Ok(()),
         _ => Err(GuardError::refused("the request to list routes".to_owned(), result)),
     }
-}
-
-pub(crate) fn by_name(links: &BTreeMap<u32, Link>) -> BTreeMap<InterfaceName, Link> {
-    links.values().map(|link| (link.name, *link)).collect()
 }
 
 /// False if the entry is as wanted, or if its interface is down or gone.

@@ -2,7 +2,7 @@
 
 use crate::error::GuardError;
 use crate::guard_table::GuardTable;
-use crate::host_routes::by_name;
+use crate::links_by_name::LinksByName;
 use crate::netlink_message::{Acknowledgement, NetlinkMessage};
 use crate::netlink_socket::NetlinkSocket;
 use crate::passing::{Difference, PassingSources};
@@ -176,8 +176,8 @@ impl<A: Copy + Ord> KernelTable<A> {
             let rule_count = transaction.rule_count();
             let failures = self.commit(transaction)?;
             if failures.iter().any(lacks_interface) && attempts.next().is_some() {
-                let existing = by_name(&links()?);
-                missing = names.clone().filter(|name| !existing.contains_key(name)).collect();
+                let existing = LinksByName::new(&links()?);
+                missing = names.clone().filter(|name| existing.get(name).is_none()).collect();
                 continue;
             }
             // Linux has this hook since 5.16. Without it, ARP requests for unused addresses leave.

@@ -36,6 +36,7 @@ mod host_routes;
 mod instruction;
 mod kernel_table;
 mod link_message;
+mod links_by_name;
 mod netlink_message;
 mod netlink_socket;
 mod passing;

@@ -122,6 +122,7 @@ fn act(action: Action) -> Result<()> {
             Ok(())
         }
         Action::Run { file } => {
+            server_link::memory::pin_trim_threshold();
             let settings = read(&file)?;
             log(&settings.log)?;
             end_with_any_thread();

@@ -2,15 +2,15 @@
 
 use super::prefix::Ipv6Prefix;
 use super::route_message;
-use crate::host_routes::{HOSTS_PER_DATAGRAM, by_name, dump, failure, is_failure};
-use crate::link_message::Link;
+use crate::host_routes::{HOSTS_PER_DATAGRAM, dump, failure, is_failure};
+use crate::links_by_name::LinksByName;
 use crate::netlink_message::NetlinkWriter;
 use crate::netlink_socket::NetlinkSocket;
 use crate::route_message::{GET_NEIGHBOURS, GET_ROUTES, read_neighbour, request, set_neighbour};
 use crate::vlans::links;
 use crate::{GuardError, InterfaceName, PacketSource};
 use netlink_sys::constants::NETLINK_ROUTE;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::net::Ipv6Addr;
 
 /// An entry in the kernel's tables for forwarding.
@@ -44,7 +44,7 @@ impl RouteEntry {
 pub struct PrefixRoutes {
     socket: NetlinkSocket,
     /// The interfaces at the last [`PrefixRoutes::read`].
-    links: BTreeMap<InterfaceName, Link>,
+    links: LinksByName,
 }
 
 impl PrefixRoutes {
@@ -53,7 +53,10 @@ impl PrefixRoutes {
     /// # Errors
     /// See [`GuardError`].
     pub fn open() -> Result<PrefixRoutes, GuardError> {
-        Ok(PrefixRoutes { socket: NetlinkSocket::open(NETLINK_ROUTE)?, links: BTreeMap::new() })
+        Ok(PrefixRoutes {
+            socket: NetlinkSocket::open(NETLINK_ROUTE)?,
+            links: LinksByName::default(),
+        })
     }
 
     /// Returns our entries, which an earlier process may have made.
@@ -62,7 +65,7 @@ impl PrefixRoutes {
     /// See [`GuardError`].
     pub fn read(&mut self) -> Result<BTreeSet<RouteEntry>, GuardError> {
         let links = links()?;
-        self.links = by_name(&links);
+        self.links = LinksByName::new(&links);
         let mut entries = BTreeSet::new();
         dump(&mut self.socket, &request(GET_ROUTES, &route_message::ALL), |message| {
             if let Some((prefix, next_hop, index)) = route_message::read(message)

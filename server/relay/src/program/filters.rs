@@ -30,8 +30,8 @@ pub(crate) struct Site<'a> {
 pub(crate) struct Filters<F: Forwarding> {
     access: Arc<Access>,
     by_vpn: BTreeMap<VpnIndex, Filter<F::Guard>>,
-    /// The survey of the last load.
-    survey: Arc<Survey>,
+    /// The kernel's index of each interface at the last load.
+    indexes: Vec<Option<u32>>,
     /// The reason why a table could not be opened.
     pub(crate) unavailable: Option<GuardError>,
 }
@@ -80,7 +80,7 @@ impl<F: Forwarding> Filters<F> {
             Some((vpn, Filter { table, members, loaded: None }))
         };
         let by_vpn: BTreeMap<_, _> = guarded.into_iter().filter_map(open).collect();
-        Filters { unavailable, by_vpn, access, survey: Arc::default() }
+        Filters { unavailable, by_vpn, indexes: vec![None; settings.interfaces.len()], access }
     }
 
     pub(crate) fn tables(&mut self) -> Vec<&KernelTable<Guarded<F>>> {
@@ -102,20 +102,21 @@ impl<F: Forwarding> Filters<F> {
     /// Permits exactly the sources in `all`. If `is_open`, all packets pass.
     pub(crate) fn load(
         &mut self,
-        survey: &Arc<Survey>,
+        survey: &Survey,
         all: &[F::Change],
         reload: Reload,
         is_open: bool,
     ) -> Result<(), GuardError> {
-        let (access, before) =
-            (&*self.access, std::mem::replace(&mut self.survey, Arc::clone(survey)));
+        let access = &*self.access;
+        let indexes = access.settings.all_interfaces().map(|(it, _)| Some(survey.get(it)?.index));
+        let before = std::mem::replace(&mut self.indexes, indexes.collect());
         let sources = all.iter().filter_map(|change| F::source(access, change));
         let mut sources = group(sources.map(|(vpn, source, _)| (vpn, source)));
         let in_vpn =
             |vlan: &Vlan| Some((access.vpns.of_interface(access.find(vlan.parent)?), *vlan));
         let mut vlans = group(survey.vlans.iter().filter_map(in_vpn));
         let is_new = |it: &InterfaceIndex| {
-            let [old, new] = [&before, survey].map(|survey| Some(survey.get(*it)?.index));
+            let [old, new] = [&before, &self.indexes].map(|all| all[usize::from(it.0)]);
             new.is_some() && new != old && F::mode(access.settings.interface(*it)) != GuardMode::Off
         };
         let mut result = Ok(());

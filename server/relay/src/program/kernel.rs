@@ -13,6 +13,7 @@ use crate::settings::{AccessInterface, GuardMode};
 use crate::tracking::Family;
 use crate::vpns::VpnIndex;
 use server_guard::{GuardError, GuardTable, PacketSource};
+use server_link::memory;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::thread::{self, JoinHandle};
@@ -28,7 +29,7 @@ const RETRY_EVERY: Duration = Duration::from_secs(10);
 
 /// The filter and the routes of one address family in the kernel.
 pub(crate) trait Forwarding:
-    Family<Address: Send + Sync, Change: Send, Reply: Send> + Sized
+    Family<Address: Send + Sync, Change: Send + Sync, Reply: Send> + Sized
 {
     type Guard: GuardTable;
     type Routes: Send;
@@ -167,7 +168,7 @@ impl<F: Forwarding> Work<F> {
                         self.change_together(changes, replies, jobs)
                     }
                     Job::Load { survey, all, reload } => {
-                        self.load(&survey, &all, reload);
+                        memory::in_temporary_thread(|| self.load(&survey, &all, reload));
                         None
                     }
                     Job::SetOpen(is_open) => {
@@ -193,7 +194,7 @@ impl<F: Forwarding> Work<F> {
         }
     }
 
-    fn load(&mut self, survey: &Arc<Survey>, all: &[F::Change], reload: Reload) {
+    fn load(&mut self, survey: &Survey, all: &[F::Change], reload: Reload) {
         // Only new tables close a guard that an error has opened.
         let reload = if self.retry_at.is_some() { Reload::Everything } else { reload };
         match self.filters.load(survey, all, reload, self.is_open) {

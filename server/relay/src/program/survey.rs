@@ -103,7 +103,7 @@ fn wait_for_change(notices: &InterfaceChanges, changed: &mut ChangedInterfaces) 
 }
 
 fn take_or_report(settings: &ConcentratorSettings) -> Option<Arc<Survey>> {
-    let survey = Survey::take(settings);
+    let survey = memory::in_temporary_thread(|| Survey::take(settings));
     survey
         .inspect_err(|error| tracing::warn!(event = "interfaces_unknown", %error))
         .ok()

@@ -28,6 +28,11 @@ pub(crate) struct Link6 {
 }
 
 impl Link6 {
+    /// Reuses the allocation, so that link flaps do not fragment the heap.
+    pub(crate) fn update(&mut self, new: &Link6) {
+        self.addresses.clone_from(&new.addresses);
+    }
+
     fn global(&self) -> impl Iterator<Item = (Ipv6Addr, u8)> {
         self.addresses.iter().copied().filter(|(address, _)| !address.is_unicast_link_local())
     }

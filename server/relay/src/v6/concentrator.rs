@@ -181,7 +181,7 @@ impl Family for V6 {
 
     fn set_links(tracker: &mut Concentrator6, links: Vec<(InterfaceIndex, Link6)>) {
         for (interface, link) in links {
-            tracker.agent.links[usize::from(interface.0)] = link;
+            tracker.agent.links[usize::from(interface.0)].update(&link);
         }
         tracker.index_links();
     }

@@ -77,8 +77,9 @@ impl Forwarding for V6 {
 
     fn load_routes(routes: &mut Routes6, survey: &Survey, all: &[KernelChange]) {
         let settings = &routes.access.settings;
-        routes.links =
-            settings.all_interfaces().map(|(it, _)| V6::link(settings, survey, it)).collect();
+        for (link, (interface, _)) in routes.links.iter_mut().zip(settings.all_interfaces()) {
+            link.update(&V6::link(settings, survey, interface));
+        }
         let wanted = all.iter().filter_map(|(entry, _)| routes.route(*entry)).collect();
         report(routes.kernel.load(&wanted));
     }
