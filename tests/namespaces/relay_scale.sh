@@ -18,7 +18,7 @@ export NETWORK_MORE=$WORK/network_more.toml HEAP_FIFO=$STATE/heap
 echo 'active = { enabled = true, insecure = true }' >"$NETWORK_MORE"
 server fresh
 mkfifo -m 622 "$HEAP_FIFO"
-cc -shared -fPIC -o "$STATE/heap_size.so" heap_size.c
+cc -O2 -shared -fPIC -o "$STATE/heap_size.so" heap_size.c
 # A machine with a lower hard limit makes the test stricter.
 limit=$(sed -n 's/^LimitNOFILE=//p' ../../ops/deploy/leasehold-relay.service)
 ulimit -n "$limit" 2>/dev/null || echo "the open file limit is $(ulimit -Hn) instead of $limit"
@@ -87,12 +87,21 @@ for ((round = 0; round * TENTH < FLAPS; round++)); do flap "$round"; done
 check "after $FLAPS flaps, all routes are back" within 60 has_entries route "$ALL"
 echo "      $FLAPS flaps: user_ms $(($(user_ms) - user)), kernel_ms $(($(kernel_ms) - kernel)), memory_kib $(memory_kib)"
 check "no descriptor has leaked" within 60 is_at_most descriptors "${cost[descriptors,$ALL]}"
-# The margin is for the allocator's thread caches, and less than one allocation for each of 10,000 flaps.
-check "the allocated heap is within 256 KiB of $heap KiB" within 60 is_at_most heap_kib $((heap + 256))
+# The margin is for queues that have grown. The smallest leak in each of 10,000 flaps would be 234 KiB.
+check "the allocated heap is within 64 KiB of $heap KiB" within 60 is_at_most heap_kib $((heap + 64))
 # Partly used pages cannot be returned to the kernel.
-check "resident memory is within 25% and 1 MiB of $memory KiB" within 60 is_at_most memory_kib $((memory * 5 / 4 + 1024))
+check "resident memory is within 10% of $memory KiB" within 60 is_at_most memory_kib $((memory * 11 / 10))
 echo "      after the flaps: descriptors $(descriptors), idle_memory_kib $(idle_memory_kib), heap_kib $(heap_kib)"
 check "every line is still served" lease_lines "$ALL"
+
+# The checks below also cover this new interface.
+kernel=$(kernel_ms)
+inside relay ip link delete "s$ALL"
+within 300 slowly has_unserved 1
+add_lines "$ALL" "$ALL"
+within 300 slowly has_unserved 0
+check "a recreated interface gets its routes" within 60 has_entries route "$ALL"
+echo "      deleting and creating an interface: kernel_ms $(($(kernel_ms) - kernel))"
 
 # Lines share nftables chains, but not their leases.
 mac=$(inside client1 cat /sys/class/net/c1/address)
