@@ -215,9 +215,12 @@ impl<F: Relaying> Device<F> {
             .filter(|(it, link)| is_first || *link != F::link(settings, &before, *it))
             .collect();
         if !changed.is_empty() {
+            let affects_queries = changed
+                .iter()
+                .any(|(it, link)| F::affects_queries(&F::link(settings, &before, *it), link));
             self.take(Event::LinksChanged(changed));
             self.follow_reply_address();
-            if self.is_new && F::QUERIES_BY_LINK {
+            if self.is_new && affects_queries {
                 self.ask_again.notify_waiters();
             }
         }

@@ -35,8 +35,9 @@ pub(crate) struct Origin<K> {
 /// The leasequery messages of one address family.
 pub(crate) trait Querying: Family {
     type Format: Protocol + PartialEq;
-    /// True if bulk leasequeries depend on the addresses of the interfaces.
-    const QUERIES_BY_LINK: bool;
+
+    /// True if a bulk leasequery may find other leases after this change of an interface.
+    fn affects_queries(old: &Self::Link, new: &Self::Link) -> bool;
 
     fn servers(settings: &ConcentratorSettings) -> &[Server<Self>];
     fn udp_format(tracker: &Tracker<Self>) -> Self::Format;

@@ -33,7 +33,7 @@ impl Link6 {
         self.addresses.clone_from(&new.addresses);
     }
 
-    fn global(&self) -> impl Iterator<Item = (Ipv6Addr, u8)> {
+    pub(crate) fn global(&self) -> impl Iterator<Item = (Ipv6Addr, u8)> {
         self.addresses.iter().copied().filter(|(address, _)| !address.is_unicast_link_local())
     }
 

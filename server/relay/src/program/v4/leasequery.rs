@@ -13,7 +13,10 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 
 impl Querying for V4 {
     type Format = QueryFormat;
-    const QUERIES_BY_LINK: bool = false;
+
+    fn affects_queries(_: &Self::Link, _: &Self::Link) -> bool {
+        false
+    }
 
     fn servers(settings: &ConcentratorSettings) -> &[SocketAddrV4] {
         &settings.servers

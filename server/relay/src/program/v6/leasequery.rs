@@ -16,7 +16,10 @@ const LINK_QUERIES_MAX: usize = 64;
 
 impl Querying for V6 {
     type Format = QueryFormat6;
-    const QUERIES_BY_LINK: bool = true;
+
+    fn affects_queries(old: &Self::Link, new: &Self::Link) -> bool {
+        old.global().ne(new.global())
+    }
 
     fn servers(settings: &ConcentratorSettings) -> &[SocketAddrV6] {
         &settings.servers6
