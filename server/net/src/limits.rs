@@ -124,7 +124,7 @@ pub const NEIGHBOURS_READ_EVERY: Duration = Duration::from_millis(200);
 /// while a batch is processed.
 pub const SOCKET_BUFFER_LEN: usize = 8 << 20;
 
-/// A receiving thread waits this long for a datagram, then checks whether it must stop.
+/// The timeout of every wait that the request to stop cannot interrupt.
 pub const STOP_CHECK_EVERY: Duration = Duration::from_millis(100);
 
 /// Interval at which a thread that holds messages checks whether the member serves again.

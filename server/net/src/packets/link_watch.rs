@@ -6,13 +6,13 @@ use crate::packets::direct_link::DirectLink;
 use crate::packets::family::Family;
 use crate::packets::served_interfaces::{Selection, is_pattern};
 use crate::packets::service::Service;
+use crate::packets::stop::Stop;
 use crate::packets::threads::AllSockets;
 use crate::targets;
 use replication_member::Observation;
 use server_link::{ChangedInterfaces, Interface, InterfaceChanges, interfaces};
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
 /// Reads the interfaces and updates all links.
@@ -50,12 +50,12 @@ pub(crate) fn watch(
     service: &Service<impl LeaseBackend>,
     sockets: &AllSockets,
     interface_changes: &InterfaceChanges,
-    stop: &AtomicBool,
+    stop: &Stop,
 ) {
     let mut updated_at = Instant::now();
     let mut was_deaf = false;
     let mut changed = ChangedInterfaces::default();
-    while !stop.load(Ordering::Acquire) {
+    while !stop.is_requested() {
         let (links, links6) = (&sockets.v4.links, &sockets.v6.links);
         let unserved: Vec<_> = links.iter().filter_map(DirectLink::fault).collect();
         let unserved6: Vec<_> = links6.iter().filter_map(DirectLink::fault).collect();

@@ -19,6 +19,7 @@ mod send_buffer;
 pub(crate) mod served_interfaces;
 pub(crate) mod service;
 pub(crate) mod sockets;
+pub(crate) mod stop;
 pub(crate) mod threads;
 pub(crate) mod transmit;
 pub(crate) mod udp;

@@ -3,6 +3,7 @@
 use crate::backend::LeaseBackend;
 use crate::limits::{PAIR_QUERY_EVERY, STOP_CHECK_EVERY};
 use crate::packets::service::{Service, with_context};
+use crate::packets::stop::Stop;
 use crate::packets::threads::AllSockets;
 use crate::packets::udp::join_vrf;
 use crate::targets;
@@ -13,17 +14,12 @@ use socket2::{Domain, Socket, Type};
 use std::hash::{BuildHasher, RandomState};
 use std::io;
 use std::net::{SocketAddr, UdpSocket};
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
 /// Asks while the member is unconfirmed, until it stops. The partner listens on the same port.
-pub(crate) fn watch<P: LeaseBackend>(
-    service: &Service<P>,
-    sockets: &AllSockets,
-    stop: &AtomicBool,
-) {
+pub(crate) fn watch<P: LeaseBackend>(service: &Service<P>, sockets: &AllSockets, stop: &Stop) {
     let mut due = Instant::now();
-    while !stop.load(Ordering::Acquire) {
+    while !stop.is_requested() {
         if !service.backend.is_unconfirmed() || Instant::now() < due {
             std::thread::sleep(STOP_CHECK_EVERY);
             continue;

@@ -17,6 +17,7 @@ use crate::packets::rate::RateGuard;
 use crate::packets::second_decision::SecondDecisions;
 use crate::packets::service::Service;
 use crate::packets::sockets::{SocketId, Sockets};
+use crate::packets::stop::Stop;
 use crate::packets::transmit::{Completed, Overflow, Transmitter, transmit};
 use crate::targets;
 use parking_lot::Mutex;
@@ -28,7 +29,6 @@ use server_rules::coverage::PathMessage;
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
 /// The buffer for one datagram.
@@ -140,9 +140,9 @@ pub(crate) struct Dispatcher<P: LeaseBackend, F: Family> {
 
 /// Waits while the member is between two phases that serve clients, because a dropped message would
 /// cost its client seconds. Returns true if it has waited.
-pub(crate) fn hold(backend: &impl LeaseBackend, stop: &AtomicBool) -> bool {
+pub(crate) fn hold(backend: &impl LeaseBackend, stop: &Stop) -> bool {
     let mut has_waited = false;
-    while backend.holds_messages() && !stop.load(Ordering::Acquire) {
+    while backend.holds_messages() && !stop.is_requested() {
         std::thread::sleep(HOLD_CHECK_EVERY);
         has_waited = true;
     }
@@ -153,7 +153,7 @@ pub(crate) fn hold(backend: &impl LeaseBackend, stop: &AtomicBool) -> bool {
 pub(crate) fn receive<P: LeaseBackend, F: Family>(
     dispatcher: &Arc<Dispatcher<P, F>>,
     socket_id: SocketId,
-    stop: &AtomicBool,
+    stop: &Stop,
 ) {
     let mut buffers = vec![[0; REQUEST_LEN_MAX]; BATCH_LEN_MAX];
     let mut received: Vec<ReceivedDatagram<F>> = Vec::with_capacity(BATCH_LEN_MAX);
@@ -162,7 +162,7 @@ pub(crate) fn receive<P: LeaseBackend, F: Family>(
     let (mut drops, mut drops_read_at) = (0, Instant::now());
     let mut late_until = Instant::now();
     let mut admission = Admission::new(Instant::now());
-    while !stop.load(Ordering::Acquire) {
+    while !stop.is_requested() {
         dispatcher.sockets.receive(
             socket_id,
             &mut headers,
@@ -186,6 +186,9 @@ pub(crate) fn receive<P: LeaseBackend, F: Family>(
         if received.is_empty() && !admission.has_deferred() {
             counters.flush();
             F::remember(&dispatcher.service, &mut output.recent);
+            if is_due && output.recent.is_empty() {
+                dispatcher.sockets.wait_while_idle(socket_id, stop);
+            }
             continue;
         }
         // Later messages wait in the socket, so they are late too.
@@ -267,7 +270,7 @@ pub(crate) fn serve_batch<'b, P: LeaseBackend, F: Family>(
         output.clear();
         return;
     }
-    let mut unsent = Overflow { socket_id, outbox: Outbox::default(), received_at };
+    let mut unsent = Overflow::empty(socket_id, received_at);
     sockets.send(socket_id, &output.outbox, received_at, counters, Some(&mut unsent.outbox));
     match unsent.replies_len() {
         0 => {}

@@ -8,7 +8,7 @@
 use crate::backend::LeaseBackend;
 use crate::limits::{
     BATCH_LEN_MAX, HOLD_CHECK_EVERY, INTERRUPTED_AGE_MAX, NEXT_STANDING_WAIT_MAX,
-    SECOND_DECISIONS_MAX, STOP_CHECK_EVERY,
+    SECOND_DECISIONS_MAX,
 };
 use crate::metrics::ThreadCounters;
 use crate::packets::family::Family;
@@ -16,6 +16,7 @@ use crate::packets::local_address::LocalAddress;
 use crate::packets::outbox::Datagram;
 use crate::packets::receive::{BatchOutput, Dispatcher, hold, serve_batch};
 use crate::packets::sockets::SocketId;
+use crate::packets::stop::Stop;
 use crate::packets::transmit::Completed;
 use parking_lot::{Condvar, Mutex};
 use replication_ledger::{Outcome, Refusal};
@@ -23,7 +24,6 @@ use replication_member::GatedOutcome;
 use server_link::EthernetAddress;
 use std::ops::Range;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
 /// A datagram whose promise is in flight.
@@ -115,25 +115,28 @@ impl<F: Family> SecondDecisions<F> {
         true
     }
 
-    /// Waits for a message, at most [`STOP_CHECK_EVERY`]. Returns all that there are.
-    fn take(&self) -> Vec<WaitingMessage<F>> {
+    /// Waits for a message or the stop. Returns all waiting messages.
+    fn take(&self, stop: &Stop) -> Vec<WaitingMessage<F>> {
         let mut waiting = self.waiting.lock();
-        self.added.wait_while_for(&mut waiting, |waiting| waiting.is_empty(), STOP_CHECK_EVERY);
+        self.added.wait_while(&mut waiting, |waiting| waiting.is_empty() && !stop.is_requested());
         std::mem::take(&mut waiting)
+    }
+
+    /// Makes the waiting thread check for the stop.
+    pub(crate) fn wake(&self) {
+        let _waiting = self.waiting.lock();
+        self.added.notify_all();
     }
 }
 
 /// Decides until the packet path stops.
-pub(crate) fn run<P: LeaseBackend, F: Family>(
-    dispatcher: &Arc<Dispatcher<P, F>>,
-    stop: &AtomicBool,
-) {
+pub(crate) fn run<P: LeaseBackend, F: Family>(dispatcher: &Arc<Dispatcher<P, F>>, stop: &Stop) {
     let (mut output, mut counters) = (BatchOutput::default(), ThreadCounters::default());
     // This member has taken these messages, so the others have dropped them.
     output.is_late = true;
     let backend = &dispatcher.service.backend;
-    while !stop.load(Ordering::Acquire) {
-        let messages = dispatcher.second_decisions.take();
+    while !stop.is_requested() {
+        let messages = dispatcher.second_decisions.take(stop);
         let by_socket =
             messages.chunk_by(|one, next| one.attempt.socket_id == next.attempt.socket_id);
         for batch in by_socket.flat_map(|messages| messages.chunks(BATCH_LEN_MAX)) {

@@ -7,6 +7,7 @@ use crate::packets::family::Family;
 use crate::packets::local_address::LocalAddress;
 use crate::packets::outbox::{Outbox, Recipient};
 use crate::packets::receive::{Buffer, ReceivedDatagram};
+use crate::packets::stop::Stop;
 use crate::packets::udp::{DatagramHeaders, UdpEndpoint};
 use server_link::Queue;
 use server_rules::DropReason;
@@ -81,6 +82,13 @@ impl<F: Family> Sockets<F> {
         match socket_id {
             SocketId::Udp(number) => self.udp[number].queue(),
             SocketId::Link(number) => self.links[number].queue(),
+        }
+    }
+
+    /// Waits for a datagram or the stop. Returns at once for a link, whose socket may be replaced.
+    pub(crate) fn wait_while_idle(&self, socket_id: SocketId, stop: &Stop) {
+        if let SocketId::Udp(number) = socket_id {
+            self.udp[number].wait_while_idle(stop);
         }
     }
 

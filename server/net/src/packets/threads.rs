@@ -9,7 +9,8 @@ use crate::packets::receive::{Dispatcher, receive};
 use crate::packets::second_decision;
 use crate::packets::service::Service;
 use crate::packets::sockets::Sockets;
-use crate::packets::transmit::{Transmitter, send_overflow};
+use crate::packets::stop::Stop;
+use crate::packets::transmit::{Overflow, Transmitter, send_overflow};
 use crate::packets::{link_watch, offload_watch, partner_watch};
 use crate::targets;
 use crate::v4::Dhcp4;
@@ -20,9 +21,9 @@ use parking_lot::Mutex;
 use server_link::{ChangedInterfaces, InterfaceChanges, PacketSocket};
 use std::net::{SocketAddrV4, SocketAddrV6};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::channel;
+use std::sync::mpsc::{channel, sync_channel};
 use std::thread::{self, JoinHandle};
+use std::time::Instant;
 
 /// The sockets and ports of the packet path.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -66,7 +67,7 @@ pub struct Listeners {
 /// The threads of a packet path.
 #[derive(Debug)]
 pub struct PacketThreads {
-    stop: Arc<AtomicBool>,
+    stop: Arc<Stop>,
     handles: Vec<JoinHandle<()>>,
     reconfigurer: Reconfigurer,
 }
@@ -123,20 +124,25 @@ pub fn run<P: LeaseBackend>(
     service: Arc<Service<P>>,
 ) -> Result<PacketThreads, ListenError> {
     let Listeners { sockets, interface_changes } = listeners;
+    let stop = Stop::new().map_err(|source| ListenError::Thread { name: "dhcp".into(), source })?;
     let mut threads = PacketThreads {
-        stop: Arc::default(),
+        stop: Arc::new(stop),
         handles: Vec::new(),
         reconfigurer: Reconfigurer::default(),
     };
     let all = sockets.clone();
     threads.spawn("dhcp-offloads", move |stop| offload_watch::watch(&all, stop))?;
     if let Some(dispatcher) = threads.serve(&service, &sockets.v4)? {
+        let shared = Arc::clone(&service);
+        threads.stop.on_request(move || shared.prober.wake());
         threads.spawn("dhcp-probe", move |stop| probe(&dispatcher, stop))?;
     }
     if let Some(dispatcher) = threads.serve(&service, &sockets.v6)? {
-        threads.reconfigurer = Reconfigurer::new(&dispatcher);
+        let (wake, wake_ups) = sync_channel(1);
+        threads.reconfigurer = Reconfigurer::new(&dispatcher, wake.clone());
+        threads.stop.on_request(move || wake.try_send(()).unwrap_or_default());
         let shared = Arc::clone(&dispatcher);
-        threads.spawn("dhcp6-reconfig", move |stop| reconfigure::run(&shared, stop))?;
+        threads.spawn("dhcp6-reconfig", move |stop| reconfigure::run(&shared, &wake_ups, stop))?;
         threads.spawn("dhcp6-members", move |stop| member_watch::watch(&dispatcher, stop))?;
     }
     let (shared, all) = (Arc::clone(&service), sockets.clone());
@@ -157,15 +163,18 @@ impl PacketThreads {
         service: &Arc<Service<P>>,
         sockets: &Arc<Sockets<F>>,
     ) -> Result<Option<Arc<Dispatcher<P, F>>>, ListenError> {
-        if sockets.all().next().is_none() {
-            return Ok(None);
-        }
+        let Some(first) = sockets.all().next() else { return Ok(None) };
         let (overflow, waiting) = channel();
         let dispatcher = Arc::new(Dispatcher {
             service: Arc::clone(service),
             sockets: Arc::clone(sockets),
-            transmitter: Mutex::new(Transmitter::new(overflow)),
+            transmitter: Mutex::new(Transmitter::new(overflow.clone())),
             second_decisions: Default::default(),
+        });
+        let shared = Arc::clone(&dispatcher);
+        self.stop.on_request(move || {
+            shared.second_decisions.wake();
+            Overflow::empty(first, Instant::now()).hand_over(&shared.service, &overflow);
         });
         let (name, shared) = (format!("{}-again", F::NAME), Arc::clone(&dispatcher));
         self.spawn(&name, move |stop| second_decision::run(&shared, stop))?;
@@ -182,7 +191,7 @@ impl PacketThreads {
     fn spawn(
         &mut self,
         name: &str,
-        body: impl FnOnce(&AtomicBool) + Send + 'static,
+        body: impl FnOnce(&Stop) + Send + 'static,
     ) -> Result<(), ListenError> {
         let failed = |source| ListenError::Thread { name: name.to_owned(), source };
         let (builder, stop) =
@@ -203,7 +212,7 @@ impl PacketThreads {
     }
 
     fn join(&mut self) {
-        self.stop.store(true, Ordering::Release);
+        self.stop.request();
         for thread in self.handles.drain(..) {
             if thread.join().is_err() {
                 tracing::error!(target: targets::UDP, "dhcp.thread_panicked");

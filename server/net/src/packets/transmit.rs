@@ -12,13 +12,13 @@ use crate::packets::outbox::Outbox;
 use crate::packets::receive::Dispatcher;
 use crate::packets::service::Service;
 use crate::packets::sockets::{SocketId, Sockets};
+use crate::packets::stop::Stop;
 use crate::targets;
 use replication_member::GatedOutcome;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 /// A batch whose outcomes are known.
 pub(crate) struct Completed<E, F: Family> {
@@ -62,6 +62,10 @@ pub(crate) struct Overflow<F: Family> {
 }
 
 impl<F: Family> Overflow<F> {
+    pub(crate) fn empty(socket_id: SocketId, received_at: Instant) -> Self {
+        Overflow { socket_id, outbox: Outbox::default(), received_at }
+    }
+
     pub(crate) fn replies_len(&self) -> usize {
         self.outbox.replies.len() + self.outbox.frames.len()
     }
@@ -75,24 +79,24 @@ impl<F: Family> Overflow<F> {
 }
 
 /// Sends replies as soon as their sockets have room, until the packet path has stopped and no
-/// outcome is pending.
+/// outcome is pending. At the stop, the caller must wake it with an empty [`Overflow`].
 pub(crate) fn send_overflow<P: LeaseBackend, F: Family>(
     service: &Service<P>,
     sockets: &Sockets<F>,
     waiting: &Receiver<Overflow<F>>,
-    stop: &AtomicBool,
+    stop: &Stop,
 ) {
     let mut counters = ThreadCounters::default();
     let mut stopped_at = None;
     loop {
-        match waiting.recv_timeout(STOP_CHECK_EVERY) {
+        let timeout = if stop.is_requested() { STOP_CHECK_EVERY } else { Duration::MAX };
+        match waiting.recv_timeout(timeout) {
             Ok(next) => {
                 sockets.send(next.socket_id, &next.outbox, next.received_at, &mut counters, None);
                 service.health.note_refused(counters.refused.take());
                 counters.flush();
                 service.remove_pending(next.replies_len());
             }
-            Err(RecvTimeoutError::Timeout) if !stop.load(Ordering::Acquire) => {}
             Err(RecvTimeoutError::Timeout) => {
                 let waited = stopped_at.get_or_insert_with(Instant::now).elapsed();
                 if service.promises_in_flight() == 0 || waited >= STOP_WAIT_MAX {

@@ -9,6 +9,7 @@ use crate::packets::outbox::Outbox;
 use crate::packets::receive::{Buffer, ReceivedDatagram};
 use crate::packets::send::send;
 use crate::packets::send_buffer::SendBuffer;
+use crate::packets::stop::Stop;
 use crate::targets;
 use nix::errno::Errno;
 use nix::libc::{INADDR_BROADCAST, in6_pktinfo};
@@ -23,7 +24,7 @@ use std::io::{self, IoSliceMut};
 use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
 use std::os::fd::{AsFd, AsRawFd};
 use std::thread;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 /// The kernel's data about the datagrams of a batch.
 pub(crate) type DatagramHeaders<F> = MultiHeaders<<F as Family>::Sockaddr>;
@@ -88,6 +89,10 @@ impl<F: Family> UdpEndpoint<F> {
 
     pub(crate) fn queue(&self) -> Queue {
         Queue::of(self.socket.as_fd())
+    }
+
+    pub(crate) fn wait_while_idle(&self, stop: &Stop) {
+        stop.wait_for_input(self.socket.as_fd(), Duration::MAX);
     }
 
     /// Receives the datagrams that have arrived. It may wait [`STOP_CHECK_EVERY`] for the first.

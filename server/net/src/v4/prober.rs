@@ -8,13 +8,14 @@
 //! If the system permits no ICMP socket, offers are sent without a probe.
 
 use crate::backend::LeaseBackend;
-use crate::limits::{PROBE_TICK, PROBES_IN_FLIGHT_MAX, REQUEST_LEN_MAX, STOP_CHECK_EVERY};
+use crate::limits::{PROBE_TICK, PROBES_IN_FLIGHT_MAX, REQUEST_LEN_MAX};
 use crate::metrics::{ThreadCounters, count_probe};
 use crate::packets::local_address::LocalAddress;
 use crate::packets::outbox::Datagram;
 use crate::packets::receive::{BatchOutput, Dispatcher, serve_batch};
 use crate::packets::service::with_context;
 use crate::packets::sockets::SocketId;
+use crate::packets::stop::Stop;
 use crate::packets::udp::join_vrf;
 use crate::targets;
 use crate::v4::Dhcp4;
@@ -34,7 +35,6 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 use std::os::fd::AsRawFd;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 /// The probes that run now. All threads share it.
@@ -145,13 +145,17 @@ impl Prober {
         true
     }
 
-    /// Waits for a probe, at most [`STOP_CHECK_EVERY`]. Returns true if there is one.
-    fn wait(&self) -> bool {
+    /// Waits for a probe or the stop. Returns true if there is a probe.
+    fn wait(&self, stop: &Stop) -> bool {
         let mut state = self.state.lock();
-        if state.pending.is_empty() {
-            self.added.wait_for(&mut state, STOP_CHECK_EVERY);
-        }
+        self.added.wait_while(&mut state, |state| state.pending.is_empty() && !stop.is_requested());
         !state.pending.is_empty()
+    }
+
+    /// Makes the waiting thread check for the stop.
+    pub(crate) fn wake(&self) {
+        let _state = self.state.lock();
+        self.added.notify_all();
     }
 
     /// Returns address and sequence number of each probe whose request must be sent. Their timeouts
@@ -200,13 +204,13 @@ impl Prober {
 }
 
 /// The loop of the thread that makes all probes.
-pub(crate) fn probe<P: LeaseBackend>(dispatcher: &Arc<Dispatcher<P, Dhcp4>>, stop: &AtomicBool) {
+pub(crate) fn probe<P: LeaseBackend>(dispatcher: &Arc<Dispatcher<P, Dhcp4>>, stop: &Stop) {
     let prober = &dispatcher.service.prober;
     let mut open = None;
     let (output, counters) = (BatchOutput::default(), ThreadCounters::default());
     let mut second = SecondDispatch { dispatcher, output, counters };
-    while !stop.load(Ordering::Acquire) {
-        if !prober.wait() {
+    while !stop.is_requested() {
+        if !prober.wait(stop) {
             continue;
         }
         let open_new = || EchoSocket::open(dispatcher.sockets.vrf.as_deref());
@@ -413,7 +417,8 @@ mod tests {
     #[test]
     fn a_probe_ends_once_by_its_answer_or_its_timeout() {
         let (prober, now) = (Prober::default(), Instant::now());
-        assert!(add(&prober, 10) && add(&prober, 11) && prober.wait());
+        assert!(add(&prober, 10) && add(&prober, 11));
+        assert!(prober.wait(&Stop::new().expect("a pipe")));
         // The timeout begins when the request is sent.
         assert!(prober.take_silent(now + Duration::from_secs(60)).is_empty());
         assert_eq!(prober.start_new(now), [(address(10), 0), (address(11), 1)]);

@@ -7,6 +7,7 @@ use crate::limits::{PROMISES_BACKLOG, REQUEST_LEN_MAX, STOP_CHECK_EVERY};
 use crate::packets::family::Family;
 use crate::packets::outbox::Outbox;
 use crate::packets::sockets::{ReplyRoute, SocketId, Sockets};
+use crate::packets::stop::Stop;
 use crate::packets::transmit::{Overflow, send_overflow};
 use crate::*;
 use replication_ledger::{
@@ -17,7 +18,7 @@ use server_rules::{ClientSearch, Exchange, MemberFacts, OfferLimits};
 use server_wire::{Header, Message, MessageType, MessageWriter, Op, OptionCode};
 use std::net::{Ipv4Addr, SocketAddrV4, UdpSocket};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
 use std::sync::mpsc::channel;
 use std::thread;
 use std::time::{Duration, Instant};
@@ -466,8 +467,10 @@ fn a_reply_that_finds_a_full_socket_during_the_stop_is_sent() {
     outbox.put(to, Some(MessageType::Ack), |buffer| buffer.push(7));
     let (overflow, waiting) = channel();
     service.add_pending(1);
+    let stop = Stop::new().expect("a pipe");
+    stop.request();
     thread::scope(|scope| {
-        scope.spawn(move || send_overflow(service, &sockets, &waiting, &AtomicBool::new(true)));
+        scope.spawn(move || send_overflow(service, &sockets, &waiting, &stop));
         thread::sleep(3 * STOP_CHECK_EVERY);
         let late = Overflow { socket_id: SocketId::Udp(0), outbox, received_at: Instant::now() };
         overflow.send(late).expect("the thread waits for pending outcomes");

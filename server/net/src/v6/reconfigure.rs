@@ -8,6 +8,7 @@ use crate::packets::outbox::{Datagram, Outbox};
 use crate::packets::receive::Dispatcher;
 use crate::packets::service::with_context;
 use crate::packets::sockets::{ReplyRoute, SocketId};
+use crate::packets::stop::Stop;
 use crate::v6::Dhcp6;
 use replication_ledger::LeaseKey;
 use server_rules::v6::{NoReconfigure, Reconfigure};
@@ -15,7 +16,7 @@ use server_wire::v6::{MessageType, Packet};
 use std::fmt;
 use std::net::Ipv6Addr;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{Receiver, SyncSender};
 use std::time::Instant;
 
 /// The access of the admin API to the packet path.
@@ -23,7 +24,11 @@ use std::time::Instant;
 pub struct Reconfigurer(Arc<dyn Fn(LeaseKey) -> Result<(), NoReconfigure> + Send + Sync>);
 
 impl Reconfigurer {
-    pub(crate) fn new<P: LeaseBackend>(dispatcher: &Arc<Dispatcher<P, Dhcp6>>) -> Reconfigurer {
+    /// `wake` wakes [`run`].
+    pub(crate) fn new<P: LeaseBackend>(
+        dispatcher: &Arc<Dispatcher<P, Dhcp6>>,
+        wake: SyncSender<()>,
+    ) -> Reconfigurer {
         // The sockets must close when the packet path stops.
         let dispatcher = Arc::downgrade(dispatcher);
         Reconfigurer(Arc::new(move |key| {
@@ -33,6 +38,8 @@ impl Reconfigurer {
                 route(&dispatcher, &message, 0).ok_or(NoReconfigure::NoPath)?;
                 offers.reconfigures.start(key, context)
             });
+            // If the channel is full, a wake-up is pending already.
+            let _ = wake.try_send(());
             started
         }))
     }
@@ -60,14 +67,19 @@ impl fmt::Debug for Reconfigurer {
 }
 
 /// Sends the messages that are due, until the packet path stops.
-pub(crate) fn run<P: LeaseBackend>(dispatcher: &Dispatcher<P, Dhcp6>, stop: &AtomicBool) {
+pub(crate) fn run<P: LeaseBackend>(
+    dispatcher: &Dispatcher<P, Dhcp6>,
+    wake_ups: &Receiver<()>,
+    stop: &Stop,
+) {
     let Dispatcher { service, sockets, .. } = dispatcher;
     let (mut outbox, mut counters) = (Outbox::default(), ThreadCounters::default());
-    while !stop.load(Ordering::Acquire) {
-        std::thread::sleep(STOP_CHECK_EVERY);
-        if service.offers.lock().reconfigures.is_empty() {
-            continue;
+    while !stop.is_requested() {
+        let is_idle = service.offers.lock().reconfigures.is_empty();
+        if is_idle && wake_ups.recv().is_err() {
+            return;
         }
+        stop.sleep(STOP_CHECK_EVERY);
         let (_, due) = with_context(service, |context, offers| {
             offers.reconfigures.due(RECONFIGURES_PER_ROUND, context)
         });
