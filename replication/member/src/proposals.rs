@@ -290,6 +290,11 @@ impl<C: Content, W> Proposals<C, W> {
         waiters
     }
 
+    /// True if a proposal has no outcome yet, so that [`Proposals::expire`] may have work to do.
+    pub fn has_pending(&self) -> bool {
+        !self.pending.is_empty()
+    }
+
     /// Notes that an own proposal was applied at this index. Returns its waiter and its outcomes if
     /// the index is durable here already.
     // [AV-Q1] A majority can commit an entry that is not yet durable on this member's disk.

@@ -119,6 +119,10 @@ impl EntryBuilder {
         Next::Write(BuiltEntry { batch, proposals, has_loss })
     }
 
+    pub(crate) fn has_waiting(&self) -> bool {
+        !self.state.lock().waiting.is_empty()
+    }
+
     /// Records that an entry is committed, so that the next one may begin.
     pub(crate) fn committed(&self) {
         self.state.lock().uncommitted -= 1;

@@ -206,6 +206,10 @@ impl ProposalGate {
         self.end(|proposals| proposals.expire(now), ProposeError::NoQuorum);
     }
 
+    pub(crate) fn has_pending(&self) -> bool {
+        self.proposals.lock().has_pending()
+    }
+
     pub(crate) fn oldest_promise_millis(&self) -> i64 {
         self.proposals.lock().oldest_promise_millis(self.clocks.boot())
     }

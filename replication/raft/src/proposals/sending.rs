@@ -95,14 +95,24 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Sending<RT, S> {
                 (last, forwards) = (route.clone(), Arc::default());
             }
             self.send_to(&route, &forwards);
-            let waited =
-                RT::select3(self.gate.unsent.notified(), leadership.changed(), RT::sleep(INTERVAL));
+            let pause = self.pause(self.gate.has_pending().then_some(INTERVAL));
+            let waited = RT::select3(self.gate.unsent.notified(), leadership.changed(), pause);
             if let Select3::Second(Err(_)) = waited.await {
                 // openraft has stopped, so `changed` returns at once. Without this pause the loop
                 // would spin.
                 RT::sleep(INTERVAL).await;
             }
             self.gate.expire();
+        }
+    }
+
+    /// Waits for this time. Without one, waits until the member stops.
+    async fn pause(&self, time: Option<Duration>) {
+        match time {
+            Some(time) => RT::sleep(time).await,
+            None => {
+                self.lifecycle.unless_stopped::<RT, ()>(std::future::pending()).await;
+            }
         }
     }
 
@@ -186,15 +196,15 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Sending<RT, S> {
                 loop {
                     match self.builder.build(start.elapsed(), || self.log_time()) {
                         Next::Write(entry) => self.write_entry(entry).await,
-                        Next::Delay(delay) => break delay,
-                        Next::Wait => break INTERVAL,
+                        Next::Delay(delay) => break Some(delay),
+                        Next::Wait => break self.builder.has_waiting().then_some(INTERVAL),
                     }
                 }
             } else {
                 self.builder.clear();
-                INTERVAL
+                None
             };
-            RT::select2(self.builder.ready.notified(), RT::sleep(pause)).await;
+            RT::select2(self.builder.ready.notified(), self.pause(pause)).await;
         }
     }
 
