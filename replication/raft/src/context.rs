@@ -20,6 +20,7 @@ use crate::proposals::sending::Sending;
 use crate::published::{Publication, Published};
 use crate::recovery::second_cluster::Meetings;
 use crate::service::OpenLanes;
+use crate::ticks::Ticks;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::{AsyncRuntime, ServerState};
 use parking_lot::Mutex;
@@ -39,6 +40,7 @@ pub(crate) struct Context<RT: AsyncRuntime, S: StateMachineStore> {
     pub(crate) log: Arc<dyn LogStore>,
     pub(crate) ledger: Arc<S>,
     pub(crate) clocks: Clocks,
+    pub(crate) ticks: Ticks<RT>,
     pub(crate) entropy: Arc<dyn Entropy>,
     pub(crate) raft: RaftHandle<RT, S>,
     pub(crate) leadership: LeadershipChanges<RT>,

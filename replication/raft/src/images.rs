@@ -15,7 +15,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         const INTERVAL: Duration = Duration::from_secs(1);
         let mut flushed_at = RT::Instant::now();
         while !self.lifecycle.is_stopping() {
-            RT::sleep(INTERVAL).await;
+            self.ticks.wait(INTERVAL).await;
             let metrics = self.metrics();
             let applied = metrics.last_applied.map_or(0, |id| id.index);
             let flushed = metrics.snapshot.map_or(0, |id| id.index);

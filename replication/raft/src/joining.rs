@@ -300,7 +300,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
                     }
                 }
             }
-            RT::sleep(limits::ADDRESS_INTERVAL).await;
+            self.ticks.wait(limits::ADDRESS_INTERVAL).await;
         }
     }
 

@@ -53,6 +53,7 @@ mod repair;
 mod reporting;
 mod secrets;
 mod service;
+mod ticks;
 
 pub use clock::{Clock, Entropy, ManualClock, SystemClock};
 pub use cluster_status::{ClusterStatus, MemberStatus};

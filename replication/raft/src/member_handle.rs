@@ -186,6 +186,12 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         self.change_listeners.add(listener);
     }
 
+    /// Waits for at most `period`, until a moment at which other periodic tasks wake too. The period
+    /// should be a multiple of [`REPORT_INTERVAL`](crate::limits::REPORT_INTERVAL).
+    pub async fn tick(&self, period: Duration) {
+        self.context.ticks.wait(period).await;
+    }
+
     /// The store of the ledger.
     pub fn ledger(&self) -> &Arc<S> {
         &self.context.ledger

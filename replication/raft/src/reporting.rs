@@ -52,7 +52,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
                     waiting.lock().remove(&member);
                 }));
             }
-            RT::sleep(limits::REPORT_INTERVAL).await;
+            self.ticks.wait(limits::REPORT_INTERVAL).await;
         }
     }
 

@@ -4,11 +4,15 @@ use replication_ledger::{Command, DnsKey, LedgerView, Role};
 use replication_member::Mode;
 use replication_raft::{MemberHandle, StateMachineStore, TokioRuntime};
 use std::future::Future;
+use std::time::Duration;
 
 /// The ledger with the DNS names, as this member has it.
 pub trait DnsBackend: Send + Sync + 'static {
     /// The ledger, borrowed for one call.
     type View<'a>: LedgerView;
+
+    /// Waits for at most `period`, until the member wakes for other periodic work too.
+    fn tick(&self, period: Duration) -> impl Future<Output = ()> + Send;
 
     /// True while this server leads and has contact with a quorum. Then no other member updates
     /// DNS.
@@ -29,6 +33,10 @@ pub trait DnsBackend: Send + Sync + 'static {
 
 impl<S: StateMachineStore> DnsBackend for MemberHandle<TokioRuntime, S> {
     type View<'a> = S::Table;
+
+    async fn tick(&self, period: Duration) {
+        MemberHandle::tick(self, period).await;
+    }
 
     fn leads(&self) -> bool {
         // A witness that leads for a moment has no keys.

@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::JoinSet;
-use tokio::time::{Instant, MissedTickBehavior, interval};
+use tokio::time::Instant;
 
 /// Updates DNS for as long as it is polled, whenever this member leads.
 pub struct Executor<R> {
@@ -31,10 +31,8 @@ impl<R: DnsBackend> Executor<R> {
 
     /// Runs until it is dropped. The next leader repeats unfinished updates.
     pub async fn run(self) {
-        let mut checks = interval(limits::CHECK_INTERVAL);
-        checks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
-            checks.tick().await;
+            self.backend.tick(limits::CHECK_INTERVAL).await;
             self.report_pending();
             if self.backend.leads() {
                 self.lead().await;
@@ -45,13 +43,11 @@ impl<R: DnsBackend> Executor<R> {
     /// Sends updates as long as this member leads.
     async fn lead(&self) {
         let begun = Instant::now();
-        let mut checks = interval(limits::CHECK_INTERVAL);
-        checks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut leading = LeaderState::default();
         let mut keepers = Keepers::default();
         while self.backend.leads() {
             tokio::select! {
-                _ = checks.tick() => {}
+                () = self.backend.tick(limits::CHECK_INTERVAL) => {}
                 Some(finished) = leading.working.join_next() => {
                     // A task that panicked has no result, so its updates are repeated later.
                     let others = std::iter::from_fn(|| leading.working.try_join_next());

@@ -8,7 +8,7 @@ use replication_raft::ClusterStatus;
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-const WATCH_INTERVAL: Duration = Duration::from_millis(250);
+const WATCH_INTERVAL: Duration = Duration::from_millis(200);
 /// Shorter gaps, such as an election, are not reported.
 const GAP_MIN: Duration = Duration::from_secs(3);
 
@@ -63,10 +63,9 @@ impl Reported {
 
 /// Runs until it is aborted.
 pub(crate) async fn run(running: RunningMember) {
-    let mut ticks = tokio::time::interval(WATCH_INTERVAL);
     let mut reported = Reported::default();
     loop {
-        ticks.tick().await;
+        running.member.tick(WATCH_INTERVAL).await;
         let status = running.status();
         reported.log(&status);
         for change in reported.changes(&status, Instant::now()) {

@@ -26,7 +26,7 @@ use tokio::time::Instant;
 use ureq::http::Uri;
 
 /// The interval at which the member checks whether it leads, and which hooks are configured.
-const WATCH_INTERVAL: Duration = Duration::from_millis(500);
+const WATCH_INTERVAL: Duration = Duration::from_millis(400);
 /// The interval at which the tasks check for new events.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// The first pause after a failed request. It doubles with each failure.
@@ -49,8 +49,7 @@ struct Delivery {
 pub(crate) async fn run(backend: RunningMember) {
     let mut tasks: BTreeMap<String, (Hook, AbortHandle)> = BTreeMap::new();
     loop {
-        let status = backend.status();
-        let leads = status.leader == Some(status.me);
+        let leads = backend.member.leader() == Some(backend.member.member_id());
         let hooks = match leads {
             true => backend.read(|view| view.globals().settings.hooks.clone()),
             false => Vec::new(),
@@ -68,7 +67,7 @@ pub(crate) async fn run(backend: RunningMember) {
                 tasks.insert(hook.url.clone(), (hook, task));
             }
         }
-        tokio::time::sleep(WATCH_INTERVAL).await;
+        backend.member.tick(WATCH_INTERVAL).await;
     }
 }
 
@@ -90,7 +89,7 @@ async fn serve(backend: RunningMember, hook: Hook) {
                 deliver(&hook, &key, entries).await;
                 sent_at = Some(Instant::now());
             }
-            Ok(_) => tokio::time::sleep(POLL_INTERVAL).await,
+            Ok(_) => backend.member.tick(POLL_INTERVAL).await,
             // The member stops after a failure of its disk.
             Err(_) => return,
         }

@@ -13,7 +13,7 @@ use replication_ledger::{Command, DrainPlan, Layout, LedgerView, MemberId};
 use replication_member::Mode;
 use std::time::Duration;
 
-const PLAN_INTERVAL: Duration = Duration::from_millis(250);
+const PLAN_INTERVAL: Duration = Duration::from_millis(200);
 const PAUSE: Duration = Duration::from_millis(20);
 
 impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
@@ -51,7 +51,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
     /// Carries out the plans that wait for a restart of this member. Runs until the member stops.
     pub async fn follow_drain_plans(self) {
         while !self.context.lifecycle.is_stopping() {
-            RT::sleep(PLAN_INTERVAL).await;
+            self.tick(PLAN_INTERVAL).await;
             let planned = Vec::from_iter(self.view().globals().drain_plans.keys().copied());
             for member in planned {
                 // The next round tries again.

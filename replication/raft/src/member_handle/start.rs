@@ -29,8 +29,9 @@ use crate::proposals::sending::Sending;
 use crate::published::{Publication, Published};
 use crate::recovery::new_epoch;
 use crate::repair::guard::Completeness;
+use crate::ticks::Ticks;
 use crate::{DiskLedger, ProductionMember};
-use openraft::{AsyncRuntime, Raft};
+use openraft::{AsyncRuntime, Instant, Raft};
 use parking_lot::{Mutex, RwLock};
 use replication_ledger::{LedgerView, MemberId, Role, merged_sequence};
 use replication_member::{
@@ -243,6 +244,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
             log,
             ledger,
             clocks,
+            ticks: Ticks::starting_at(RT::Instant::now()),
             entropy,
             raft,
             leadership: leadership.clone(),

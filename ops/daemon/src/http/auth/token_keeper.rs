@@ -16,8 +16,10 @@ const RETRY: Duration = Duration::from_secs(2);
 pub(crate) async fn run(callers: Arc<Callers>) {
     let mut saved = (0, 0);
     loop {
-        let done = turn(&callers, &mut saved).await;
-        sleep(if done.is_ok() { INTERVAL } else { RETRY }).await;
+        match turn(&callers, &mut saved).await {
+            Ok(()) => callers.member.member.tick(INTERVAL).await,
+            Err(_) => sleep(RETRY).await,
+        }
     }
 }
 
