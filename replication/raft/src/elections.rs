@@ -65,7 +65,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             let patience = self.patience_with(voters);
             let next = if state == ServerState::Leader {
                 self.send_heartbeat(timer.since, patience, is_alone).await;
-                now + HEARTBEAT_INTERVAL
+                self.next_heartbeat(timer.since, now)
             } else {
                 let due = match (is_alone, timer.has_tried_alone) {
                     (true, true) => timer.since + limits::OWN_ELECTION_TIMEOUT,
@@ -89,6 +89,16 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             {
                 return;
             }
+        }
+    }
+
+    /// An established leader sends its heartbeats together with its reports. A new or unconfirmed one
+    /// sends them more often, because clients may be waiting for the confirmation.
+    fn next_heartbeat(&self, leads_since: RT::Instant, now: RT::Instant) -> RT::Instant {
+        let is_confirmed = self.confirmed_at().is_some_and(|at| now < at + 2 * HEARTBEAT_INTERVAL);
+        match is_confirmed && now - leads_since >= limits::ESTABLISHED_AFTER {
+            true => self.ticks.after(now, limits::REPORT_INTERVAL),
+            false => now + HEARTBEAT_INTERVAL,
         }
     }
 

@@ -8,8 +8,10 @@ use std::time::Duration;
 pub const REACHED_MEMBERS_MAX: usize = 256;
 /// A new member that cannot be reached for this long is refused, in milliseconds.
 pub const REACH_MILLIS: i64 = 3_000;
-/// Interval between two heartbeats of the leader, in milliseconds.
+/// Interval between two heartbeats of a new or unconfirmed leader, in milliseconds.
 pub const HEARTBEAT_INTERVAL_MS: u64 = 75;
+/// After this time, a leader whose heartbeats are confirmed sends them together with its reports.
+pub const ESTABLISHED_AFTER: Duration = Duration::from_secs(2);
 /// Shortest random delay before a follower starts an election, in milliseconds. The delay begins
 /// when the leader has been silent for [`ELECTION_TIMEOUT_MAX_MS`].
 pub const ELECTION_TIMEOUT_MIN_MS: u64 = 150;

@@ -178,7 +178,7 @@ pub(crate) fn peer_refused(refusal: HandshakeRefusal) {
 /// Records by how much a heartbeat of the leader was late. `gap` is the time since the heartbeat
 /// before it on the same connection.
 pub(crate) fn heartbeat_after(gap: Duration) {
-    let late = gap.saturating_sub(Duration::from_millis(limits::HEARTBEAT_INTERVAL_MS));
+    let late = gap.saturating_sub(limits::REPORT_INTERVAL);
     metrics::histogram!("leasehold_peer_heartbeat_delay_seconds").record(late.as_secs_f64());
 }
 

@@ -2,6 +2,7 @@
 
 use super::Lane;
 use crate::limits;
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use tokio::sync::Semaphore;
 
@@ -9,12 +10,13 @@ use tokio::sync::Semaphore;
 pub(crate) struct Allowance {
     frame_bytes_max: AtomicUsize,
     frames: Semaphore,
+    lane: OnceLock<Lane>,
 }
 
 impl Default for Allowance {
     fn default() -> Allowance {
         let frame_bytes_max = AtomicUsize::new(limits::HELLO_FRAME_BYTES_MAX);
-        Allowance { frame_bytes_max, frames: Semaphore::new(1) }
+        Allowance { frame_bytes_max, frames: Semaphore::new(1), lane: OnceLock::new() }
     }
 }
 
@@ -30,6 +32,11 @@ impl Allowance {
         self.frame_bytes_max.load(Ordering::Acquire)
     }
 
+    /// The lane of the connection, once the peer is trusted.
+    pub(crate) fn lane(&self) -> Option<Lane> {
+        self.lane.get().copied()
+    }
+
     /// Allows one more frame of this size.
     pub(crate) fn allow_one(&self, frame_bytes_max: usize) {
         self.frame_bytes_max.store(frame_bytes_max, Ordering::Release);
@@ -38,6 +45,7 @@ impl Allowance {
 
     /// Allows all frames that belong on this lane.
     pub(crate) fn trust(&self, lane: Lane) {
+        self.lane.get_or_init(|| lane);
         let frame_bytes_max = match lane {
             Lane::Control => limits::CONTROL_FRAME_BYTES_MAX,
             Lane::Join => limits::RETURN_FRAME_BYTES_MAX,

@@ -11,7 +11,7 @@
 use super::names::PeerNames;
 use super::strangers::{Stranger, Strangers, evicted};
 use super::tls::{Expected, ShownCertificate, Tls};
-use super::{Allowance, Connection, ConnectionError, Frame, Listener, Transport};
+use super::{Allowance, Connection, ConnectionError, Frame, Lane, Listener, Transport};
 use crate::error::{Malformed, ReplicationError, TransportError};
 use crate::limits;
 use crate::peers::admin_certificate::AdminCertificate;
@@ -393,12 +393,12 @@ where
     let error = ConnectionError::default();
     let reader_error = Arc::clone(&error);
     let allowance: Arc<Allowance> = Arc::default();
-    let allowed = Arc::clone(&allowance);
+    let (allowed, trusted) = (Arc::clone(&allowance), Arc::clone(&allowance));
     let pace: Arc<AtomicU64> = Arc::default();
     let measured = Arc::clone(&pace);
     let (stranger, place) = stranger.unzip();
     tokio::spawn(async move {
-        let failed = write_frames(writer, to_write).await.err();
+        let failed = write_frames(writer, to_write, &trusted).await.err();
         tracing::trace!(event = "peer_writer_ended", ?failed);
         drop(writing);
     });
@@ -437,12 +437,17 @@ where
 async fn write_frames(
     mut writer: impl AsyncWrite + Unpin,
     mut frames: mpsc::Receiver<Frame>,
+    allowance: &Allowance,
 ) -> io::Result<()> {
     /// Frames that wait are written together, up to about this size.
     const WRITE_BYTES: usize = 256 << 10;
     let mut buffer = BytesMut::new();
     while let Some(frame) = frames.recv().await {
         put_frame(&mut buffer, &frame);
+        if allowance.lane() == Some(Lane::Control) {
+            // A report and a heartbeat are due together, but come from different tasks.
+            tokio::task::yield_now().await;
+        }
         while buffer.len() < WRITE_BYTES {
             match frames.try_recv() {
                 Ok(frame) => put_frame(&mut buffer, &frame),
