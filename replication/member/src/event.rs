@@ -1,6 +1,6 @@
 //! Events that a member handles, and actions that it returns.
 
-use crate::authority::StoredAuthority;
+use crate::authority::{BootTime, StoredAuthority};
 use crate::lease_clock::StoredClock;
 use crate::lookout::Sign;
 use crate::repair::Repair;
@@ -33,6 +33,15 @@ pub enum Event {
     Report(Report),
     /// Another member answered a report of this one with its own. So this member can connect to it.
     Answer(Report),
+    /// A report that only confirms a healthy state, so it may wait for the next [`Event::Tick`].
+    RoutineReport {
+        /// The report.
+        report: Report,
+        /// See [`Event::Answer`].
+        is_answer: bool,
+        /// Timeouts and round trips count from this moment, not from the end of the wait.
+        arrived_at: BootTime,
+    },
     /// The host of another member refused a connection, so no member runs there.
     PeerDown(MemberId),
     /// Another member refused this one permanently.

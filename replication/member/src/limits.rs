@@ -8,6 +8,9 @@ pub const ISOLATION_DELAY_MILLIS: i64 = 1_000;
 pub const UNHEARD_AFTER_MILLIS: i64 = 400;
 /// The longest time between two turns of the driver.
 pub const TURN_INTERVAL_MILLIS: i64 = 50;
+/// An unchanged report waits for the next turn only if the last contacts with its sender and with a
+/// quorum are more recent than this. No timeout can then expire during the wait.
+pub const ROUTINE_MILLIS: i64 = 300;
 /// Client messages wait at most this long for a change of the phase. No client retransmits sooner.
 pub const HOLD_MILLIS: i64 = 700;
 /// A standing expires this long after its publication. Its member then counts as silent.

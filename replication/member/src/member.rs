@@ -275,11 +275,10 @@ impl Member {
     ) {
         match event {
             Event::Tick => {}
-            Event::Report(report) => self.take_report(report, facts.boot),
-            Event::Answer(report) => {
-                let member = report.member;
-                self.take_report(report, facts.boot);
-                self.peers.answered(member, facts.boot);
+            Event::Report(report) => self.take_report(report, false, facts.boot),
+            Event::Answer(report) => self.take_report(report, true, facts.boot),
+            Event::RoutineReport { report, is_answer, arrived_at } => {
+                self.take_report(report, is_answer, arrived_at);
             }
             Event::PeerDown(member) => self.peers.refused(member, facts.boot),
             Event::Refused(reason) => {
@@ -317,16 +316,20 @@ impl Member {
         }
     }
 
-    fn take_report(&mut self, report: Report, now: BootTime) {
+    fn take_report(&mut self, report: Report, is_answer: bool, now: BootTime) {
+        let member = report.member;
         if let Some(echo) = report.echo {
             self.authority.echoed(echo);
         }
         if let Some(leading) = &mut self.leading {
-            leading.received(report.member, report.send_time);
+            leading.received(member, report.send_time);
         }
         let run = self.authority.send_time(now).run;
         if let Some(at) = self.peers.received(report, run, now) {
             self.quorum.had_contact(at, now);
+        }
+        if is_answer {
+            self.peers.answered(member, now);
         }
     }
 
@@ -402,6 +405,18 @@ impl Member {
     }
 
     // Functions that only read.
+
+    /// Returns the event for a report that has just arrived.
+    pub fn event_of(&self, report: Report, is_answer: bool, now: BootTime) -> Event {
+        let is_routine = self.phase == Phase::Serving
+            && self.quorum.away_millis(now) < limits::ROUTINE_MILLIS
+            && self.peers.is_routine(&report, now);
+        match (is_routine, is_answer) {
+            (true, _) => Event::RoutineReport { report, is_answer, arrived_at: now },
+            (false, true) => Event::Answer(report),
+            (false, false) => Event::Report(report),
+        }
+    }
 
     /// Returns this member's report for another one.
     pub fn report_to(&self, peer: MemberId, facts: &Facts<'_>, globals: &Globals) -> Report {

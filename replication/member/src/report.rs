@@ -52,6 +52,19 @@ impl Report {
     pub fn is_deaf(&self) -> bool {
         self.needs.as_ref().is_some_and(|needs| needs.is_deaf)
     }
+
+    /// Returns this report with all clock readings set to zero.
+    fn without_times(&self) -> Report {
+        let run_only = |time: SendTime| SendTime { at: BootTime(0), ..time };
+        Report {
+            wall: Timestamp(0),
+            quorum_age_millis: self.quorum_age_millis.and(Some(0)),
+            send_time: run_only(self.send_time),
+            seen: self.seen.map(run_only),
+            echo: self.echo.map(run_only),
+            ..self.clone()
+        }
+    }
 }
 
 /// The state of another member.
@@ -163,6 +176,14 @@ impl Peers {
         self.states.insert(member, state);
         let age = i64::from(quorum_age_millis?);
         written_after.map(|at| at.plus_millis(-age))
+    }
+
+    /// True if the sender has answered recently, and only the times in its report have changed.
+    pub(crate) fn is_routine(&self, report: &Report, now: BootTime) -> bool {
+        let Some(known) = self.state(report.member) else { return false };
+        self.may_run(report.member)
+            && known.answered_at.is_some_and(|at| now.millis_since(at) < limits::ROUTINE_MILLIS)
+            && known.report.without_times() == report.without_times()
     }
 
     /// Notes that a member has answered a report of this one.

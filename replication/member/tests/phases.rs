@@ -356,6 +356,34 @@ fn a_learner_gets_no_vote_while_the_leader_or_a_voter_in_contact_cannot_connect_
 }
 
 #[test]
+fn only_an_unchanged_report_of_a_healthy_member_waits_for_the_next_turn() {
+    let mut voter = OnlyVoter::new();
+    voter.serve();
+    voter.raft.members.insert(MemberId(2));
+    let same = Report { wall: Timestamp(100), ..report(2, &[1]) };
+    let waits = |voter: &OnlyVoter, report: &Report, delay: i64| {
+        let event = voter.member.event_of(report.clone(), true, BootTime(voter.now + delay));
+        matches!(event, Event::RoutineReport { .. })
+    };
+    assert!(!waits(&voter, &same, 0), "the first report");
+    voter.handle(Event::Answer(report(2, &[1])));
+    assert!(waits(&voter, &same, 100));
+    assert!(!waits(&voter, &same, 350), "the sender would count as not serving meanwhile");
+    for changed in [
+        Report { mode: Mode::Isolated, ..same.clone() },
+        Report { applied_index: 1, ..same.clone() },
+        Report { quorum_age_millis: Some(0), ..same.clone() },
+    ] {
+        assert!(!waits(&voter, &changed, 100), "{changed:?}");
+    }
+    let arrived_at = BootTime(voter.now + 1);
+    voter.handle(voter.member.event_of(same.clone(), true, arrived_at));
+    assert_eq!(voter.member.peers().state(same.member).map(|it| it.received_at), Some(arrived_at));
+    voter.handle(Event::PeerDown(same.member));
+    assert!(!waits(&voter, &same, 0), "the sender was taken for down");
+}
+
+#[test]
 fn a_witness_that_leads_hands_over_to_a_server() {
     let check = |leader: Role, other: Role, expected: Option<MemberId>| {
         let mut voter = OnlyVoter::with_role(leader);

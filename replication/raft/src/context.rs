@@ -8,6 +8,7 @@ use crate::consensus::types::{MemberAddress, Metrics};
 use crate::elections::Heard;
 use crate::error::{ProposeError, ReplicationError};
 use crate::existing_cluster::ClusterCalls;
+use crate::inbox::Inbox;
 use crate::join_tokens::LocalToken;
 use crate::lifecycle::Lifecycle;
 use crate::member_handle::{BootstrapAnswerer, Questions};
@@ -31,7 +32,7 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::time::Duration;
 use storage::LogStore;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::oneshot;
 
 pub(crate) struct Context<RT: AsyncRuntime, S: StateMachineStore> {
     pub(crate) identity: Arc<Identity>,
@@ -49,7 +50,7 @@ pub(crate) struct Context<RT: AsyncRuntime, S: StateMachineStore> {
     pub(crate) sending: Arc<Sending<RT, S>>,
     pub(crate) journal: Arc<IsolatedPromises<S>>,
     pub(crate) publication: Arc<Publication>,
-    pub(crate) events: mpsc::UnboundedSender<Event>,
+    pub(crate) inbox: Arc<Inbox>,
     pub(crate) lifecycle: Arc<Lifecycle>,
     pub(crate) questions: Questions,
     pub(crate) bootstrap: Mutex<Option<BootstrapAnswerer>>,
@@ -93,7 +94,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
 
     /// Sends an event to the driver. Nothing happens if the driver has ended.
     pub(crate) fn notify(&self, event: Event) {
-        drop(self.events.send(event));
+        self.inbox.send(event);
     }
 
     pub(crate) fn leads(&self) -> bool {

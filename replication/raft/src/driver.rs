@@ -1,7 +1,7 @@
 //! The driver is the task that runs a member's state machine.
 //!
-//! It waits for an event, for at most 50 ms. Then it takes one *turn*: it reads the facts, passes
-//! the events to [`Member`], carries out the returned actions, and publishes the new standing.
+//! It waits for an urgent event, for at most 50 ms. Then it takes one *turn*: it reads the facts,
+//! passes the events to [`Member`], carries out the returned actions, and publishes the standing.
 //!
 //! A member must notice at once if its disk hangs, its quorum is gone or its machine was paused. So
 //! the driver must never wait for anything that can block, and has its own thread in production.
@@ -19,6 +19,7 @@ use crate::consensus::leadership::LeadershipChanges;
 use crate::consensus::log_tail::{Curbs, LogTail};
 use crate::consensus::state_machine::StateMachineStore;
 use crate::consensus::types::{Metrics, voter_sets};
+use crate::inbox::Inbox;
 use crate::lifecycle::Lifecycle;
 use crate::marks;
 use crate::metrics;
@@ -53,9 +54,7 @@ pub type ModeListener = Arc<dyn Fn(Mode) + Send + Sync>;
 pub(crate) struct Driver<RT: AsyncRuntime, S: StateMachineStore> {
     pub(crate) me: MemberId,
     pub(crate) member: Member,
-    pub(crate) events: mpsc::UnboundedReceiver<Event>,
-    /// Outcomes of the driver's own commands come back through this channel.
-    pub(crate) sender: mpsc::UnboundedSender<Event>,
+    pub(crate) inbox: Arc<Inbox>,
     pub(crate) requests: mpsc::UnboundedSender<DriverRequest>,
     pub(crate) raft: RaftHandle<RT, S>,
     pub(crate) leadership: LeadershipChanges<RT>,
@@ -98,17 +97,17 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
                 continue;
             }
             let interval = Duration::from_millis(limits::TURN_INTERVAL_MILLIS.unsigned_abs());
-            let waited =
-                RT::select3(self.events.recv(), leadership.changed(), RT::sleep(interval)).await;
-            match waited {
-                Select3::First(event) => next.extend(event),
+            let waited = RT::select3(
+                self.inbox.urgent.notified(),
+                leadership.changed(),
+                RT::sleep(interval),
+            )
+            .await;
+            if let Select3::Second(Err(_)) = waited {
                 // openraft has stopped. The next turn reads the reason from its metrics.
-                Select3::Second(Err(_)) => RT::sleep(interval).await,
-                Select3::Second(Ok(())) | Select3::Third(()) => {}
+                RT::sleep(interval).await;
             }
-            while let Ok(event) = self.events.try_recv() {
-                next.push(event);
-            }
+            next = self.inbox.take();
         }
     }
 
@@ -271,13 +270,9 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
             Action::StoreSession(session) => {
                 let ceiling = marks::encode(&marks::session_ceiling(session));
                 self.disk_worker().queue(|log| log.put_mark(marks::SESSION_CEILING, ceiling, None));
-                let sender = self.sender.clone();
-                self.store_and_then(
-                    marks::SESSION,
-                    &session,
-                    move || Event::SessionStored(session),
-                    sender,
-                );
+                self.store_and_then(marks::SESSION, &session, move || {
+                    Event::SessionStored(session)
+                });
             }
             Action::StoreClocks(authority, clock) => {
                 self.store(marks::CLOCKS, &marks::StoredClocks { authority, clock });
@@ -339,13 +334,12 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
         key: &'static str,
         value: &impl serde::Serialize,
         stored: impl FnOnce() -> Event + Send + 'static,
-        sender: mpsc::UnboundedSender<Event>,
     ) {
+        let inbox = Arc::clone(&self.inbox);
         let (bytes, lifecycle) = (marks::encode(value), Arc::clone(&self.lifecycle));
         self.disk_worker().queue(move |log| {
             let on_durable = Box::new(move |durable: Result<(), StorageError>| match durable {
-                // Sending fails if the driver has ended.
-                Ok(()) => drop(sender.send(stored())),
+                Ok(()) => inbox.send(stored()),
                 Err(error) => lifecycle.fail(&error),
             });
             log.put_mark(key, bytes, Some(on_durable))
@@ -358,7 +352,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
     }
 
     fn on_outcome(&self, ticket: Ticket) -> OnOutcome {
-        let sender = self.sender.clone();
+        let inbox = Arc::clone(&self.inbox);
         Box::new(move |outcomes| {
             let outcomes: Option<Vec<Outcome>> = outcomes.into_iter().map(Result::ok).collect();
             for outcome in outcomes.iter().flatten() {
@@ -366,8 +360,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
                     metrics::merged(*merged);
                 }
             }
-            // Sending fails if the driver has ended.
-            drop(sender.send(Event::Outcome(ticket, outcomes)));
+            inbox.send(Event::Outcome(ticket, outcomes));
         })
     }
 

@@ -34,6 +34,7 @@ mod existing_cluster;
 #[cfg(any(test, fuzzing))]
 pub mod fuzz;
 mod images;
+mod inbox;
 mod join_tokens;
 mod joining;
 mod lifecycle;

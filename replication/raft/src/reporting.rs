@@ -99,7 +99,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             Ok(Ok((theirs, release))) if theirs.member == member => {
                 let release = release.map(|release| (theirs.send_time.run, release));
                 self.releases.lock().extend(release.map(|release| (member, release)));
-                self.notify(Event::Answer(theirs));
+                self.pass_to_driver(theirs, true);
             }
             Ok(Ok(_)) => tracing::warn!(event = "peer_report_of_another", %member),
             Ok(Err(malformed)) => tracing::warn!(event = "peer_report_malformed", %malformed),
@@ -122,6 +122,11 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             // No warning is needed: without reports, the member counts as out of contact.
             Err(error) => tracing::trace!(event = "peer_report_failed", %error),
         }
+    }
+
+    fn pass_to_driver(&self, report: Report, is_answer: bool) {
+        let event = self.publication.load().member.event_of(report, is_answer, self.clocks.boot());
+        self.notify(event);
     }
 
     /// Ends this member's part in the cluster if the refusal of its hello says so.
@@ -152,7 +157,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         // The answer confirms the send time of the report that it answers.
         let report = Report { seen: Some(theirs.send_time), ..self.report(theirs.member) };
         let release = (theirs.newest > Version::FIRST).then_some(RELEASE);
-        self.notify(Event::Report(theirs));
+        self.pass_to_driver(theirs, false);
         Ok(encode_answer(&report, release))
     }
 }

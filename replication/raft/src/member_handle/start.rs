@@ -16,6 +16,7 @@ use crate::disk_worker::DiskWorker;
 use crate::driver::{self, Driver, ModeListener, OfferedCheck};
 use crate::error::ReplicationError;
 use crate::existing_cluster::ClusterCalls;
+use crate::inbox::Inbox;
 use crate::lifecycle::Lifecycle;
 use crate::marks::{self, StoredMarks, Voters};
 use crate::peers::identity::Identity;
@@ -205,7 +206,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
             publication: Arc::clone(&publication),
             lifecycle: Arc::clone(&lifecycle),
         });
-        let (events, received) = mpsc::unbounded_channel();
+        let inbox: Arc<Inbox> = Arc::default();
         let (requests, to_do) = mpsc::unbounded_channel();
         let nothing_offered: OfferedCheck = Arc::new(|_| Vec::new());
         let offered = Arc::new(RwLock::new(nothing_offered));
@@ -213,8 +214,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         let driver = Driver {
             me,
             member,
-            events: received,
-            sender: events.clone(),
+            inbox: Arc::clone(&inbox),
             requests,
             raft: raft.clone(),
             leadership: leadership.clone(),
@@ -253,7 +253,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
             sending: Arc::clone(&sending),
             journal,
             publication,
-            events,
+            inbox,
             lifecycle,
             questions: Questions::default(),
             bootstrap: Mutex::default(),
