@@ -5,7 +5,7 @@ use crate::lease_clock::StoredClock;
 use crate::lookout::Sign;
 use crate::repair::Repair;
 use crate::report::Report;
-use replication_ledger::{Command, LeaseKey, MemberId, Outcome, Session};
+use replication_ledger::{Command, LeaseKey, MemberId, Outcome, Session, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -53,6 +53,9 @@ pub enum Event {
     },
     /// This session number is durable.
     SessionStored(Session),
+    /// The clocks of the turn at these times were written, and their sync was requested. This
+    /// postpones the next [`Action::StoreClocks`].
+    ClocksStored(BootTime, Timestamp),
     /// The outcomes of commands that this member proposed; `None` if they are unknown.
     Outcome(Ticket, Option<Vec<Outcome>>),
     /// The last request to Raft was answered, or has timed out.

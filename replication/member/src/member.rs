@@ -294,6 +294,11 @@ impl Member {
                     actions.push(Action::BeginSession(session));
                 }
             }
+            Event::ClocksStored(boot, wall) => {
+                if self.clocks_stored.is_none_or(|(known, _)| known < boot) {
+                    self.clocks_stored = Some((boot, wall));
+                }
+            }
             Event::Outcome(ticket, outcomes) => self.take_outcome(ticket, outcomes, facts),
             Event::RequestEnded => self.is_request_pending = false,
             Event::DrainEnding(member, begins) => {

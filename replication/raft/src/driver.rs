@@ -14,6 +14,7 @@
 //! turn that a quorum has confirmed is one of the facts.
 
 use crate::clock::Clocks;
+use crate::clock_mark::ClockMark;
 use crate::consensus::RaftHandle;
 use crate::consensus::leadership::LeadershipChanges;
 use crate::consensus::log_tail::{Curbs, LogTail};
@@ -63,6 +64,7 @@ pub(crate) struct Driver<RT: AsyncRuntime, S: StateMachineStore> {
     pub(crate) clocks: Clocks,
     pub(crate) identity: Arc<Identity>,
     pub(crate) tail: Arc<LogTail>,
+    pub(crate) clock_mark: Arc<ClockMark>,
     pub(crate) proposals: Arc<ProposalGate>,
     pub(crate) journal: Arc<IsolatedPromises<S>>,
     pub(crate) builder: Arc<EntryBuilder>,
@@ -139,8 +141,13 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
                 offered: &|range| offered(range),
             };
             let mut actions = Vec::new();
-            for event in events.into_iter().chain([Event::Tick]) {
+            for event in
+                self.clock_mark.take_receipt().into_iter().chain(events).chain([Event::Tick])
+            {
                 actions.extend(self.member.handle(event, &facts, &*view));
+            }
+            if let Some((authority, clock)) = self.member.clocks_to_store(boot, view.globals()) {
+                self.clock_mark.set(marks::StoredClocks { authority, clock }, wall);
             }
             self.identity.update(view.globals(), &raft, self.member.peers(), boot);
             let before = self.publication.load().standing.mode;
@@ -274,8 +281,10 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
                     Event::SessionStored(session)
                 });
             }
-            Action::StoreClocks(authority, clock) => {
-                self.store(marks::CLOCKS, &marks::StoredClocks { authority, clock });
+            // The mark has the values of this turn already.
+            Action::StoreClocks(..) => {
+                let mark = Arc::clone(&self.clock_mark);
+                self.disk_worker().queue(move |log| mark.sync(log));
             }
             Action::StoreReplaced(reason) => {
                 tracing::error!(event = "member_replaced", ?reason);

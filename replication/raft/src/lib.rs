@@ -23,6 +23,7 @@
 //! disk.
 
 mod clock;
+mod clock_mark;
 mod cluster_status;
 mod consensus;
 mod context;

@@ -1,7 +1,7 @@
 //! Duties of a member beside its phases: settling, housekeeping and requests to Raft.
 
 use super::Member;
-use crate::authority::VotingPosition;
+use crate::authority::{BootTime, StoredAuthority, VotingPosition};
 use crate::authority_terms;
 use crate::balance::{plan_disowns, plan_last_addresses};
 use crate::distance::transfer_millis;
@@ -9,6 +9,7 @@ use crate::drain::plan_cancelled;
 use crate::event::{Action, LogEvent};
 use crate::facts::Facts;
 use crate::leading::{best_heir, plan_import_settling, plan_version};
+use crate::lease_clock::StoredClock;
 use crate::limits;
 use crate::mode::Mode;
 use crate::phase::Phase;
@@ -283,10 +284,19 @@ impl Member {
             passed >= limits::AUTHORITY_STORED_INTERVAL_MILLIS
                 || stepped > limits::CLOCK_STEP_MILLIS
         });
-        if is_due && !self.phase.is_final() {
+        if is_due && let Some((authority, clock)) = self.clocks_to_store(boot, globals) {
             self.clocks_stored = Some((boot, wall));
-            let clock = self.clock.to_store(boot, globals.log_time);
-            actions.push(Action::StoreClocks(self.authority.to_store(), clock));
+            actions.push(Action::StoreClocks(authority, clock));
         }
+    }
+
+    /// Returns the present values for [`Action::StoreClocks`]. A final phase stores none.
+    pub fn clocks_to_store(
+        &self,
+        now: BootTime,
+        globals: &Globals,
+    ) -> Option<(Option<StoredAuthority>, StoredClock)> {
+        let clock = self.clock.to_store(now, globals.log_time);
+        (!self.phase.is_final()).then(|| (self.authority.to_store(), clock))
     }
 }

@@ -1,6 +1,7 @@
 //! openraft's log traits on a [`LogStore`]. This file converts entries into records and back, and
 //! keeps [`LogTail`] up to date.
 
+use crate::clock_mark::ClockMark;
 use crate::consensus::codec::{self, Reader};
 use crate::consensus::log_tail::LogTail;
 use crate::consensus::types::{Entry, LogId, Types, Vote};
@@ -27,6 +28,7 @@ const READ_BYTES_MAX: usize = 1 << 20;
 pub(crate) struct LogAdapter<RT> {
     store: Arc<dyn LogStore>,
     tail: Arc<LogTail>,
+    clock_mark: Arc<ClockMark>,
     runtime: PhantomData<fn() -> RT>,
 }
 
@@ -35,14 +37,19 @@ impl<RT> Clone for LogAdapter<RT> {
         LogAdapter {
             store: Arc::clone(&self.store),
             tail: Arc::clone(&self.tail),
+            clock_mark: Arc::clone(&self.clock_mark),
             runtime: PhantomData,
         }
     }
 }
 
 impl<RT> LogAdapter<RT> {
-    pub(crate) fn new(store: Arc<dyn LogStore>, tail: Arc<LogTail>) -> LogAdapter<RT> {
-        LogAdapter { store, tail, runtime: PhantomData }
+    pub(crate) fn new(
+        store: Arc<dyn LogStore>,
+        tail: Arc<LogTail>,
+        clock_mark: Arc<ClockMark>,
+    ) -> LogAdapter<RT> {
+        LogAdapter { store, tail, clock_mark, runtime: PhantomData }
     }
 
     fn read(&self, range: impl RangeBounds<u64>) -> io::Result<Vec<(u64, Bytes)>> {
@@ -179,6 +186,7 @@ impl<RT: AsyncRuntime> RaftLogStorage<Types<RT>> for LogAdapter<RT> {
             .collect();
         let on_durable: OnDurable =
             Box::new(move |outcome| callback.io_completed(outcome.map_err(io::Error::other)));
+        self.clock_mark.attach(&*self.store).map_err(io::Error::other)?;
         self.store.append(records, on_durable).map_err(io::Error::other)
     }
 

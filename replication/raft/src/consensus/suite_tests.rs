@@ -40,7 +40,11 @@ impl StoreBuilder<TestTypes, LogAdapter<TokioRuntime>, TestMachine<MemoryLedger>
         RaftStorageError<TestTypes>,
     > {
         let log = Arc::new(MemoryLogStore::synchronous()) as Arc<dyn LogStore>;
-        Ok(((), LogAdapter::new(log, Arc::default()), machine(MemoryLedger::default())))
+        Ok((
+            (),
+            LogAdapter::new(log, Arc::default(), Arc::default()),
+            machine(MemoryLedger::default()),
+        ))
     }
 }
 
@@ -58,7 +62,11 @@ impl StoreBuilder<TestTypes, LogAdapter<TokioRuntime>, TestMachine<DiskLedger>, 
         let directory = tempfile::tempdir().expect("a temporary directory");
         let log = RocksLogStore::open(&directory.path().join("log")).expect("opens");
         let ledger = DiskLedger::open(directory.path()).expect("opens");
-        Ok((directory, LogAdapter::new(Arc::new(log), Arc::default()), machine(ledger)))
+        Ok((
+            directory,
+            LogAdapter::new(Arc::new(log), Arc::default(), Arc::default()),
+            machine(ledger),
+        ))
     }
 }
 

@@ -3,6 +3,7 @@
 
 use super::{MemberHandle, Questions};
 use crate::clock::{Clock, Clocks, Entropy};
+use crate::clock_mark::ClockMark;
 use crate::consensus::leadership;
 use crate::consensus::log_adapter::LogAdapter;
 use crate::consensus::log_tail::LogTail;
@@ -183,11 +184,12 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
             Arc::clone(&tail),
         )
         .map_err(stopped)?;
+        let clock_mark: Arc<ClockMark> = Arc::default();
         let raft = Raft::new(
             me.0,
             Arc::new(raft_config()?),
             peers.clone(),
-            LogAdapter::new(Arc::clone(&log), Arc::clone(&tail)),
+            LogAdapter::new(Arc::clone(&log), Arc::clone(&tail), Arc::clone(&clock_mark)),
             state_machine,
         )
         .await
@@ -223,6 +225,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
             clocks: clocks.clone(),
             identity: Arc::clone(&identity),
             tail,
+            clock_mark,
             proposals: Arc::clone(&proposals),
             journal: Arc::clone(&journal),
             builder,

@@ -3,6 +3,7 @@
 mod damage;
 mod distance;
 mod forwarding;
+mod idle;
 mod isolation;
 mod merges;
 mod openraft_simulation;
