@@ -11,6 +11,7 @@ use crate::damage::{self, Aside};
 use parking_lot::{Mutex, RwLock};
 use replication_ledger::{Event, EventId, Holding, LogTime, Timestamp, Version};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
 
 /// The history of a data directory, which is replaced when it is damaged.
 pub struct Archive {
@@ -21,6 +22,7 @@ pub struct Archive {
     damage: Mutex<Option<String>>,
     /// Locked before `history`.
     writing: Mutex<Writing>,
+    changes: AtomicU64,
 }
 
 struct Writing {
@@ -63,6 +65,7 @@ impl Archive {
             history: RwLock::new(Some(history)),
             damage: Mutex::new(None),
             writing: Mutex::new(Writing { stamp, position, gaps: 0 }),
+            changes: AtomicU64::new(0),
         })
     }
 
@@ -94,6 +97,16 @@ impl Archive {
         }
     }
 
+    /// Returns a number that grows after events were added, or a gap has opened or closed. It never
+    /// waits for the disk.
+    pub fn changes(&self) -> u64 {
+        self.changes.load(Ordering::Acquire)
+    }
+
+    fn changed(&self) {
+        self.changes.fetch_add(1, Ordering::Release);
+    }
+
     pub(crate) fn is_damaged(&self) -> bool {
         self.damage.lock().is_some()
     }
@@ -116,6 +129,7 @@ impl Archive {
             let new = history.insert(replace(&self.data_dir, writing.position, &cause)?);
             writing.stamp = StampFile::create(&self.data_dir, new)?;
             writing.gaps += 1;
+            self.changed();
         }
         writing.position = position;
         if events.is_empty() && holdings.is_empty() {
@@ -125,6 +139,7 @@ impl Archive {
             let first = history.db.latest_sequence_number() + 1;
             history.add(version, events, holdings).map(|()| first)
         })?;
+        self.changed();
         synced.map_or(Ok(()), |sequence| writing.stamp.synced(sequence))
     }
 
@@ -144,7 +159,9 @@ impl Archive {
         let mut writing = self.writing.lock();
         writing.position = position;
         writing.gaps += 1;
-        self.unless_damaged(|history| history.begin_at(since, last_event(position))).map(drop)
+        self.unless_damaged(|history| history.begin_at(since, last_event(position)))?;
+        self.changed();
+        Ok(())
     }
 
     /// Returns what has to be copied from another member, if anything.
@@ -172,7 +189,11 @@ impl Archive {
         close: impl FnOnce(&History) -> Result<(), StorageError>,
     ) -> Result<(), StorageError> {
         let writing = self.writing.lock();
-        if writing.gaps == gap.number { self.with(close) } else { Ok(()) }
+        if writing.gaps == gap.number {
+            self.with(close)?;
+            self.changed();
+        }
+        Ok(())
     }
 }
 

@@ -1,6 +1,6 @@
 //! Records for the console, in memory: a day of replies, free addresses and events.
 
-use super::event_reader::{EventReader, POLL_INTERVAL};
+use super::event_reader::EventReader;
 use super::recent_events::RecentEvents;
 use crate::restore::now;
 use crate::running_member::RunningMember;
@@ -114,11 +114,13 @@ pub(crate) async fn follow(running: RunningMember, records: Arc<ConsoleRecords>)
         // The member stops after a failure of its disk.
         let Ok(page) = reader.read_page(leases).await else { return };
         let is_last = page.last == before;
-        let pause = if is_last { POLL_INTERVAL } else { READ_PAUSE };
         take_page(&mut lock(&records.events), &running, &page);
         let merging_since = now().seconds().saturating_sub(MERGE_SECONDS);
         leases = lock(&records.events).has_loss_since(merging_since) || leases && !is_last;
-        tokio::time::sleep(pause).await;
+        match is_last {
+            true => reader.pause().await,
+            false => tokio::time::sleep(READ_PAUSE).await,
+        }
     }
 }
 

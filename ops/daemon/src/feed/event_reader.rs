@@ -1,5 +1,6 @@
 //! Reads the events of the cluster in their order, for each listener.
 
+use crate::history::Checkpoint;
 use crate::running_member::RunningMember;
 use ops_api::event_details::LeaseDetails;
 use ops_api::events::EventEntry;
@@ -11,7 +12,7 @@ use storage::EventPage;
 /// The most events in one batch.
 pub(crate) const BATCH_LEN: usize = 100;
 /// The interval at which the reader checks for new events.
-pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// A listener waits so long for events that this member copies from another one. Then it is told that
 /// they are missing.
 const COPY_PATIENCE: Duration = Duration::from_secs(5);
@@ -29,6 +30,8 @@ pub(crate) struct EventReader {
     last: EventId,
     /// Since when the reader has been waiting for missing events.
     waits_since: Option<Instant>,
+    /// Taken before the last read, if that found nothing.
+    exhausted_at: Option<Checkpoint>,
 }
 
 impl EventReader {
@@ -39,12 +42,17 @@ impl EventReader {
         after: Option<EventId>,
     ) -> EventReader {
         let last = after.unwrap_or_else(|| newest_position(&backend));
-        EventReader { backend, kinds, last, waits_since: None }
+        EventReader { backend, kinds, last, waits_since: None, exhausted_at: None }
     }
 
     /// Returns the newest event that was read, even if its kind is not selected.
     pub(crate) fn last(&self) -> EventId {
         self.last
+    }
+
+    /// Waits until it is time to check for new events.
+    pub(crate) async fn pause(&self) {
+        self.backend.member.tick(POLL_INTERVAL).await;
     }
 
     /// Returns the next events of all kinds, as they are stored. Most events about single leases
@@ -53,6 +61,10 @@ impl EventReader {
     /// # Errors
     /// If the disk fails.
     pub(crate) async fn read_page(&mut self, leases: bool) -> Result<EventPage, ReplicationError> {
+        let checkpoint = Checkpoint::now(&self.backend);
+        if self.exhausted_at == Some(checkpoint) {
+            return Ok(EventPage { last: self.last, ..EventPage::default() });
+        }
         let (backend, after) = (self.backend.clone(), self.last);
         let read = move || backend.events_after(after, BATCH_LEN, leases);
         let read = tokio::task::spawn_blocking(read);
@@ -66,6 +78,7 @@ impl EventReader {
             return Ok(EventPage { last: after, ..EventPage::default() });
         }
         (self.last, self.waits_since) = (page.last, None);
+        self.exhausted_at = (page.last == after).then_some(checkpoint);
         Ok(page)
     }
 
@@ -121,7 +134,7 @@ impl EventReader {
                 return Ok(entries);
             }
             if self.last == before {
-                tokio::time::sleep(POLL_INTERVAL).await;
+                self.pause().await;
             }
         }
     }
@@ -136,7 +149,7 @@ impl EventReader {
             if !entries.is_empty() {
                 return Ok(entries);
             }
-            tokio::time::sleep(POLL_INTERVAL).await;
+            self.pause().await;
         }
     }
 }

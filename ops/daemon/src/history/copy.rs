@@ -3,7 +3,7 @@
 //! It asks the other servers since when their history is complete, and copies from the one with the
 //! longest. The events go first, because listeners wait for them.
 
-use super::{INTERVAL, with_archive, with_history};
+use super::{Checkpoint, INTERVAL, with_archive, with_history};
 use crate::process::targets;
 use crate::questions::ServerQuestion;
 use crate::running_member::RunningMember;
@@ -71,15 +71,20 @@ pub(crate) fn answer(
 pub(crate) async fn run(member: RunningMember) {
     let mut warning_due = Instant::now() + WARNING_AFTER;
     loop {
-        match copy(&member).await {
-            Ok(()) => warning_due = Instant::now() + WARNING_AFTER,
+        let checkpoint = Checkpoint::now(&member);
+        let copied = copy(&member).await;
+        member.member.tick(INTERVAL).await;
+        match copied {
+            Ok(()) => {
+                checkpoint.outdated(&member).await;
+                warning_due = Instant::now() + WARNING_AFTER;
+            }
             Err(cause) if Instant::now() >= warning_due => {
                 tracing::warn!(target: targets::HISTORY_COPY, event = "history_not_copied", cause);
                 warning_due = Instant::now() + WARNING_INTERVAL;
             }
             Err(_) => {}
         }
-        tokio::time::sleep(INTERVAL).await;
     }
 }
 

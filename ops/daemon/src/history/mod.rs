@@ -10,6 +10,23 @@ use storage::{Archive, History, StorageError};
 /// The interval at which the tasks look for work.
 const INTERVAL: Duration = Duration::from_millis(200);
 
+/// A moment in the life of the history. Take it before a read, to wait for what that may have missed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Checkpoint(u64);
+
+impl Checkpoint {
+    pub(crate) fn now(member: &RunningMember) -> Checkpoint {
+        Checkpoint(member.member.ledger().archive().changes())
+    }
+
+    /// Waits until the history has new events, or a gap has opened or closed.
+    pub(crate) async fn outdated(self, member: &RunningMember) {
+        while self == Checkpoint::now(member) {
+            member.member.tick(INTERVAL).await;
+        }
+    }
+}
+
 /// Runs `work` on a thread of its own. The admin port has one thread, which must answer while the
 /// disk hangs.
 async fn with_archive<T: Send + 'static>(

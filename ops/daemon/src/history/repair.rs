@@ -3,12 +3,12 @@
 //! Old records are seldom read. Without this check, their damage would be found when the other members
 //! may have lost their copies, too.
 
-use super::{INTERVAL, with_history};
+use super::{Checkpoint, INTERVAL, with_history};
 use crate::process::targets;
 use crate::running_member::RunningMember;
 use std::time::Duration;
 use storage::{Archive, CheckPosition, History, StorageError};
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout_at};
 
 /// The time between two checks of the whole history.
 const CHECK_PAUSE: Duration = Duration::from_secs(24 * 3600);
@@ -53,10 +53,14 @@ pub(crate) async fn run(member: RunningMember) {
                 Err(_) => {}
             }
         }
-        if let Err(cause) = salvage(&member).await {
-            tracing::debug!(target: targets::HISTORY_COPY, event = "history_not_salvaged", cause);
-        }
+        let checkpoint = Checkpoint::now(&member);
+        let salvaged = salvage(&member).await;
         sleep(INTERVAL).await;
+        if let Err(cause) = salvaged {
+            tracing::debug!(target: targets::HISTORY_COPY, event = "history_not_salvaged", cause);
+        } else {
+            let _ = timeout_at(due, checkpoint.outdated(&member)).await;
+        }
     }
 }
 
