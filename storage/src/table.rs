@@ -128,7 +128,7 @@ impl Table {
     }
 
     fn hash_hardware(&self, hardware: &HardwareAddress) -> u64 {
-        hash_octets(&self.hasher, hardware.octets()) ^ u64::from(hardware.htype())
+        self.hasher.hash_one((hardware.htype(), hardware.octets()))
     }
 
     /// Returns the hash and the age under which `by_duid` has a record.
