@@ -71,9 +71,9 @@ impl SocketHealth {
         *self.overflow.lock() = Some(SocketOverflow { at, is_buffer_small });
     }
 
-    /// Records drops that a larger socket buffer would not have prevented.
+    /// Records drops by admission control. A buffer that was found to be small stays reported.
     pub(crate) fn overloaded(&self, at: Instant) {
-        *self.overflow.lock() = Some(SocketOverflow { at, is_buffer_small: false });
+        self.overflow.lock().get_or_insert(SocketOverflow { at, is_buffer_small: false }).at = at;
     }
 
     pub(crate) fn note_refused(&self, reply: Option<RefusedReply>) {

@@ -236,12 +236,10 @@ fn sockets(name: &str, findings: &Findings) -> Vec<ServiceProblem> {
             ProblemKind::Buffer,
             Warning,
             format!("{name} has dropped client messages"),
-            "The messages arrived faster than the server could read them.",
+            "The messages arrived faster than the server could process them.",
             match findings.is_buffer_small {
                 true => server_rules::advice("socket_full"),
-                false => {
-                    "Clients will retransmit. If this happens often, the machine needs more CPU."
-                }
+                false => "Clients will retransmit. If this happens often, check CPU and disk load.",
             },
         )
     });
