@@ -96,7 +96,7 @@ impl<T> Released<T> {
 /// The admission control of one receiving thread. `T` is the copy of a search.
 pub(crate) struct Admission<T> {
     deferred: Deferred<T>,
-    /// The fraction of a search that earlier batches have earned but not used.
+    /// The searches that earlier batches have earned but not used.
     credit: f64,
     last_batch_at: Instant,
     /// Until then, commits count as the bottleneck.
@@ -146,6 +146,12 @@ impl<T: Footprint> Admission<T> {
         let credit = self.credit + self.earned(load, batch.len(), now - previous_batch_at, now);
         self.credit = credit.fract();
         Released { admitted: self.deferred.take(credit as usize, now), shed, discarded }
+    }
+
+    /// Returns the credit of admitted searches that a rate limit then refused. Otherwise a flood from
+    /// one sender would use up the share of all new clients.
+    pub(crate) fn refund(&mut self, searches: u32) {
+        self.credit = (self.credit + f64::from(searches)).min(BATCH_LEN_MAX as f64);
     }
 
     /// Removes the dropped searches beyond [`RECORDED_DROPS_PER_SECOND`], and returns their number.

@@ -82,6 +82,8 @@ pub(crate) struct RateGuard {
     reported_at: Option<Duration>,
     /// The number of messages in this batch that [`RateGuard::may_repeat`] has permitted.
     repeats: u32,
+    /// The messages that were refused since the caller last reset this count.
+    pub(crate) refused: u32,
 }
 
 impl Default for RateGuard {
@@ -97,6 +99,7 @@ impl Default for RateGuard {
             now: Duration::ZERO,
             reported_at: None,
             repeats: 0,
+            refused: 0,
         }
     }
 }
@@ -142,7 +145,17 @@ impl RateGuard {
         purpose: impl Into<Purpose>,
         rates: Rates,
     ) -> Result<(), DropReason> {
-        let (origin, purpose) = (&origin.into(), purpose.into());
+        let taken = self.take_all(&origin.into(), purpose.into(), rates);
+        self.refused = self.refused.saturating_add(taken.is_err().into());
+        taken
+    }
+
+    fn take_all(
+        &mut self,
+        origin: &Origin<'_>,
+        purpose: Purpose,
+        rates: Rates,
+    ) -> Result<(), DropReason> {
         if purpose == Purpose::Leasequery {
             return Ok(());
         }

@@ -204,7 +204,9 @@ pub(crate) fn receive<P: LeaseBackend, F: Family>(
             let datagrams = received.iter().map(|datagram| datagram.within(&buffers));
             serve_batch(dispatcher, socket_id, datagrams, received_at, &mut output, &mut counters);
         }
+        output.rates.refused = 0;
         serve_released(dispatcher, socket_id, &released, late_until, &mut output, &mut counters);
+        admission.refund(output.rates.refused);
         // Larger batches cost less per message, here and in the log.
         if admission.has_deferred() && !is_full && !released.has_full_batch() {
             std::thread::sleep(DEFERRED_CHECK_EVERY);

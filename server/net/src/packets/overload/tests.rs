@@ -177,3 +177,23 @@ fn only_the_first_drops_of_each_second_are_recorded() {
     assert_eq!(drop_at(999, 5), (1, 4));
     assert_eq!(drop_at(1_000, 5), (5, 0));
 }
+
+#[test]
+fn a_rate_limited_flood_does_not_displace_new_clients() {
+    const FLOOD: usize = 1;
+    const CLIENT: usize = 2;
+    let start = Instant::now();
+    let mut admission = Admission::new(start);
+    let load = Load { socket: Queue::default(), pending: 0, room: 0 };
+    let mut served = 0;
+    for millis in 0..10_000 {
+        let mut batch = vec![CLIENT; usize::from(millis % 20 == 0)];
+        batch.extend([FLOOD; 10]);
+        let now = start + Duration::from_millis(millis);
+        let admitted = admission.schedule(&mut batch, |it| Some(*it), load, now).admitted;
+        let count = |sender| admitted.iter().filter(|it| it.message == sender).count();
+        admission.refund(count(FLOOD) as u32);
+        served += count(CLIENT);
+    }
+    assert!(served >= 495, "{served} of 500");
+}
