@@ -86,7 +86,8 @@ fn one_site_is_imported_alike_from_both_servers() {
 fn kea_hands_over_its_duid_and_the_relay_agents_of_its_leases() {
     let import = kea(KEA, KEA_LEASES);
     let leases = &import.as_ref().expect("valid").leases.ipv6;
-    let path = leases.values().find_map(|lease| lease.path.as_ref()).expect("a relayed lease");
+    let path =
+        leases.values().find_map(|lease| lease.path.as_ref()).expect("a relayed lease").view();
     assert_eq!(
         (leases.len(), path.hops().count(), path.sub_option(2)),
         (3, 2, Some(&b"modem-7"[..]))

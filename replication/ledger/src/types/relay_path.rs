@@ -113,7 +113,8 @@ impl RelayPath {
         self.get(SENDER_LEN..).unwrap_or_default()
     }
 
-    pub(crate) fn view(&self) -> PathView<'_> {
+    /// Returns a view from which the hops and options can be read.
+    pub fn view(&self) -> PathView<'_> {
         match self.split_first_chunk() {
             Some((head, tail)) => PathView { head: Some(head), tail },
             None => PathView { head: None, tail: self },
