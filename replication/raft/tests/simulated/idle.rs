@@ -3,7 +3,7 @@
 use crate::support::runtime::{SimRuntime, elapsed};
 use crate::support::simulated::{Machine, address, group};
 use openraft::AsyncRuntime;
-use replication_ledger::Role;
+use replication_ledger::{MemberId, Role};
 use replication_raft::transport::memory::MemoryNetwork;
 use std::sync::Arc;
 use std::time::Duration;
@@ -60,4 +60,26 @@ fn tasks_that_start_at_different_times_wake_together() {
             drop(machine.member.abandon().await);
         }
     });
+}
+
+#[test]
+fn an_idle_leader_is_replaced_before_the_other_server_becomes_isolated() {
+    let fail_over = async |seed: u64| {
+        let network = Arc::new(MemoryNetwork::default());
+        let machines = group(&network, &[Role::Server, Role::Server, Role::Witness]).await;
+        SimRuntime::sleep(Duration::from_millis(3_000 + seed * 37 % 500)).await;
+        for other in [2, 3] {
+            network.cut(&address(1), &address(other));
+            network.cut(&address(other), &address(1));
+        }
+        assert_eq!(machines[1].member.status().leader, Some(MemberId(1)));
+        let (before, _) = machines[1].member.standing();
+        SimRuntime::sleep(Duration::from_millis(1_500)).await;
+        let (after, _) = machines[1].member.standing();
+        for machine in &machines {
+            drop(machine.member.abandon().await);
+        }
+        assert_eq!(before, after, "seed {seed}");
+    };
+    (0..8).for_each(|seed| SimRuntime::with_seed(seed).block_on(fail_over(seed)));
 }
