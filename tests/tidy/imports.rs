@@ -161,7 +161,7 @@ const FOREIGN: &[(&str, &[&str])] = &[
 /// The pure crates, and everything foreign that they may use when they run.
 const PURE: &[(&str, &[&str])] = &[
     ("server-wire", &["hmac", "md-5", "thiserror"]),
-    ("replication-ledger", &["serde"]),
+    ("replication-ledger", &["serde", "triomphe"]),
     ("replication-member", &["serde"]),
     ("server-rules", &["serde", "thiserror"]),
 ];
