@@ -70,12 +70,25 @@ impl Site {
         fs::read_to_string(self.folder.path().join("log")).unwrap_or_default()
     }
 
+    /// Waits until the last IPv4 event of every line reports this state.
+    fn wait_for_state(&self, state: &str) -> Result<()> {
+        wait::success(|| {
+            let log = self.log();
+            for line in 0..LINES {
+                let last = |it| log.rfind(&format!(r#""interface_{it}" interface="s{line}""#));
+                ensure!(last(state) == last("up").max(last("down")), "s{line}:\n{log}");
+            }
+            Ok(())
+        })
+    }
+
+    fn packet_sockets(&self) -> Result<String> {
+        self.relay.namespace.run(|| Ok(fs::read_to_string("/proc/thread-self/net/packet")?))
+    }
+
     fn wait_for_packet_sockets(&self, expected: usize) -> Result<()> {
         wait::success(|| {
-            let table = self
-                .relay
-                .namespace
-                .run(|| Ok(fs::read_to_string("/proc/thread-self/net/packet")?))?;
+            let table = self.packet_sockets()?;
             // The column R is 1 once a socket is bound to an interface that is up.
             let is_bound = |row: &str| row.split_whitespace().nth(5) == Some("1");
             let open = table.lines().count() - 1;
@@ -135,13 +148,19 @@ fn a_low_hard_limit_is_refused_and_a_low_soft_limit_is_raised() -> Result<()> {
 
 #[test]
 #[ignore = "test-system: needs root"]
-fn sockets_are_closed_when_their_interface_goes_down_or_is_deleted() -> Result<()> {
+fn sockets_survive_a_link_flap_and_are_closed_with_their_interface() -> Result<()> {
     let site = Site::start("link-flaps", "1024:1024")?;
     site.relays_all_lines()?;
+    let before = site.packet_sockets()?;
     site.relay.ip("link set group 1 down")?;
-    site.wait_for_packet_sockets(0)?;
+    site.wait_for_state("down")?;
     site.relay.ip("link set group 1 up")?;
+    site.wait_for_state("up")?;
     site.relays_all_lines()?;
+    let inodes = |table: &str| {
+        Vec::from_iter(table.lines().map(|row| row.split_whitespace().last().map(str::to_owned)))
+    };
+    assert_eq!(inodes(&site.packet_sockets()?), inodes(&before));
     site.relay.ip("link delete group 1")?;
     site.wait_for_packet_sockets(0)
 }
