@@ -280,6 +280,7 @@ pub struct Reply {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ServerClock {
     ahead_seconds: Option<i64>,
+    corrects_small_skew: bool,
 }
 
 /// Smaller differences are ignored. They may come from the time that the message took, and would
@@ -287,13 +288,18 @@ pub struct ServerClock {
 const SKEW_IGNORED_SECONDS: i64 = 2;
 
 impl ServerClock {
+    /// See [`TcpSettings::corrects_small_skew`](crate::TcpSettings::corrects_small_skew).
+    pub(super) fn new(corrects_small_skew: bool) -> ServerClock {
+        ServerClock { ahead_seconds: None, corrects_small_skew }
+    }
+
     /// Returns a time of the server's clock by the requestor's clock.
     // RFC 6926 section 7.6 requires the conversion before any comparison.
     pub(super) fn own(&mut self, server_seconds: u32, received: UnixSeconds) -> UnixSeconds {
         let theirs = i64::from(server_seconds);
         let ahead = *self.ahead_seconds.get_or_insert_with(|| {
             let ahead = theirs - i64::from(received.unix());
-            if ahead.abs() <= SKEW_IGNORED_SECONDS { 0 } else { ahead }
+            if self.corrects_small_skew || ahead.abs() > SKEW_IGNORED_SECONDS { ahead } else { 0 }
         });
         UnixSeconds::from_unix(theirs - ahead)
     }

@@ -101,6 +101,18 @@ fn the_clock_of_a_connection_is_that_of_its_first_message() {
 }
 
 #[test]
+fn a_small_skew_is_corrected_only_on_request() {
+    for skew in -2..=2 {
+        for (corrects, error) in [(false, skew), (true, 0)] {
+            let base = (NOW + skew) as u32;
+            let said = ServerMessage::new(13, 1).about([10, 0, 0, 1]).seconds(152, base);
+            let reply = reply(&said, Dialect::Rfc, &mut ServerClock::new(corrects)).unwrap();
+            assert_eq!(reply.record.map(|record| record.sent_at), at(error));
+        }
+    }
+}
+
+#[test]
 fn an_infinite_lease_never_expires() {
     let said = ServerMessage::new(13, 1).about([10, 0, 0, 1]).seconds(51, u32::MAX);
     assert_eq!(record(said, Dialect::Rfc).expires, Some(UnixSeconds::NEVER));

@@ -35,6 +35,9 @@ pub struct TcpSettings {
     /// ACTIVE_LQ_IDLE_TIMEOUT (RFC 7724 section 5.3): the time between two attempts of an active
     /// leasequery.
     pub active_retry_pause: Duration,
+    /// Corrects a server's times even if its clock is off by only a second or two. Set it to compare
+    /// records with local events. Leave it off to compare the records of several servers exactly.
+    pub corrects_small_skew: bool,
     /// TLS, if the connections use it.
     pub tls: Option<TlsSettings>,
 }
@@ -50,6 +53,7 @@ impl Default for TcpSettings {
             half_close: false,
             active_receive_timeout: Duration::from_secs(120),
             active_retry_pause: Duration::from_secs(60),
+            corrects_small_skew: false,
             tls: None,
         }
     }
@@ -113,7 +117,7 @@ impl<F: Protocol> ServerConnection<F> {
             framer: Framer::new(format.framing(), MESSAGE_LEN_MAX),
             buffer: vec![0; READ_LEN].into(),
             format: format.clone(),
-            clock: ServerClock::default(),
+            clock: ServerClock::new(settings.corrects_small_skew),
         })
     }
 

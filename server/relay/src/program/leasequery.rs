@@ -73,6 +73,8 @@ impl<F: Relaying> Session<F> {
         let plan = |query| {
             let mut plan = Plan::with_format(mode, &[server], vec![query], format.clone());
             plan.tcp.tls = self.tls.clone();
+            // [Z-19] Records are compared with relayed exchanges, to within two seconds.
+            plan.tcp.corrects_small_skew = true;
             plan
         };
         F::tcp_queries(&device.tracker, scope, device.is_new).into_iter().map(plan).collect()
