@@ -100,8 +100,8 @@ impl Isolated {
     /// the member might not be allowed to give out.
     fn take_away(&mut self, applied: &Globals, journal: &Journal) {
         self.globals.buckets = BucketMap::default().shared_by(&[self.me]);
-        let singles = self.narrowing.single_addresses().chain(journal.allocated_addresses());
-        let mut away: Vec<KeyRange> = singles.map(KeyRange::one).collect();
+        let mut away: Vec<KeyRange> = journal.allocated_ranges().collect();
+        away.extend(self.narrowing.single_addresses().map(KeyRange::one));
         away.extend(self.narrowing.ranges().iter().chain(&self.barred));
         away.extend(self.narrowing.keys_of_hosts(&applied.spaces).map(KeyRange::one));
         away.extend(applied.imports.iter().flat_map(|import| &import.ranges));

@@ -18,11 +18,15 @@
 //! records are indexed here. If the applied binding of a renewed address gets another client later,
 //! the record is found only by its address. That takes a false partner-down.
 
+mod index;
+
 use crate::authority::BootTime;
+use index::{AddressIndex, ShardedMap};
 use replication_ledger::{
     Binding, BindingState, Claim, ClassNumber, ClientKey, Command, FirstTransaction,
-    HardwareAddress, HeldSince, JournalKind, JournalRecord, LeaseKey, LedgerView, Line, LineCounts,
-    MemberId, Merge, Prefix6, RecentEnds, RunningTime, Timestamp, VpnNumber, merged_sequence,
+    HardwareAddress, HeldSince, JournalKind, JournalRecord, KeyRange, LeaseKey, LedgerView, Line,
+    LineCounts, MemberId, Merge, Ownership, OwnershipMap, Prefix6, RecentEnds, RunningTime,
+    Timestamp, VpnNumber, merged_sequence,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -71,10 +75,14 @@ impl PromiseTime {
 /// The records of one member that are not merged yet.
 #[derive(Clone, Debug, Default)]
 pub struct Journal {
-    records: BTreeMap<LeaseKey, Kept>,
+    /// Boxed, because ascending addresses leave the nodes of a tree half empty.
+    records: BTreeMap<LeaseKey, Box<Kept>>,
+    /// The addresses of records that were free in the applied state. They are joined into ranges,
+    /// because each change of the log reads all of them.
+    allocated: OwnershipMap,
     /// Keys by which the applied state does not find a record: the hash of the key, with the
     /// address.
-    by_key: BTreeSet<(u64, LeaseKey)>,
+    by_key: AddressIndex,
     /// The keys of IPv6 records whose space the applied state lacked at the start. A repair keeps
     /// the journal, but may take back the entry that made the space.
     without_space: BTreeMap<(VpnNumber, Prefix6), LeaseKey>,
@@ -84,7 +92,7 @@ pub struct Journal {
     in_classes: BTreeMap<ClassNumber, i64>,
     /// For each line, by its hash: how many more promises and quarantines it has than in the
     /// applied state.
-    on_lines: BTreeMap<u64, (i32, i32)>,
+    on_lines: ShardedMap<(i32, i32)>,
     /// The newest record number that was ever used.
     last_sequence: u64,
     /// The DHCPv6 exchanges that have ended leases in this journal. They are not on the disk.
@@ -103,8 +111,6 @@ pub(crate) struct Kept {
     first: Option<FirstTransaction>,
     /// The number of older records of the address that stay on the disk.
     former_holdings: u8,
-    /// True if the applied state had the address as free.
-    was_free: bool,
 }
 
 impl Kept {
@@ -232,7 +238,7 @@ impl Journal {
             matches!(key, Key::RelayId(_)) || !committed.is_some_and(|known| key.matches(known))
         };
         for key in Key::of(&binding).filter(needs_index) {
-            self.by_key.insert((hash_of(key), address));
+            self.by_key.insert(hash_of(key), address);
         }
         let former_holdings = before.as_ref().map_or(0, |before| before.former_holdings);
         let stays = former_holdings < FORMER_HOLDINGS_MAX
@@ -247,9 +253,10 @@ impl Journal {
             off_millis: record.off_millis,
             first: record.first,
             former_holdings: former_holdings + u8::from(stays),
-            was_free: applied.is_free(address),
         };
-        self.records.insert(address, kept);
+        self.records.insert(address, Box::new(kept));
+        let owner = applied.is_free(address).then_some(Ownership::Owned(record.member));
+        self.allocated.set(KeyRange::one(address), owner);
         self.last_sequence = self.last_sequence.max(record.sequence);
         before.map(|before| before.sequence)
     }
@@ -269,7 +276,7 @@ impl Journal {
 
     fn unindex(&mut self, kept: &Kept) {
         for key in Key::of(&kept.binding) {
-            self.by_key.remove(&(hash_of(key), kept.binding.address));
+            self.by_key.remove(hash_of(key), kept.binding.address);
         }
     }
 
@@ -330,9 +337,7 @@ impl Journal {
         key: Key<'_>,
         first: LeaseKey,
     ) -> impl Iterator<Item = LeaseKey> + use<'_> {
-        let hash = hash_of(key);
-        let all = (hash, first)..=(hash, LeaseKey::LAST);
-        self.by_key.range(all).map(|(_, address)| *address)
+        self.by_key.range(hash_of(key), first)
     }
 
     /// The key of an IPv6 record whose space was missing at the start.
@@ -358,8 +363,8 @@ impl Journal {
 
     /// Addresses that have a record, and are free in the applied state. This includes those that
     /// have had a client before.
-    pub(crate) fn allocated_addresses(&self) -> impl Iterator<Item = LeaseKey> + '_ {
-        self.records.iter().filter(|(_, kept)| kept.was_free).map(|(address, _)| *address)
+    pub(crate) fn allocated_ranges(&self) -> impl Iterator<Item = KeyRange> + '_ {
+        self.allocated.iter().map(|(range, _)| range)
     }
 
     /// How many more promises run for this class than in the applied state; negative if fewer.
@@ -375,8 +380,7 @@ impl Journal {
         vpn: VpnNumber,
         line: Line<'_>,
     ) -> LineCounts {
-        let (active, declined) =
-            self.on_lines.get(&hash_of((vpn, line))).copied().unwrap_or((0, 0));
+        let (active, declined) = self.on_lines.get(hash_of((vpn, line))).copied().unwrap_or((0, 0));
         LineCounts {
             active: applied.active.saturating_add_signed(active),
             declined: applied.declined.saturating_add_signed(declined),
