@@ -12,7 +12,7 @@ use std::time::Duration;
 use anyhow::{Error, Result, ensure};
 use clap::Parser;
 use tests::client::Client;
-use tests::cluster::{Cluster, NETWORK6};
+use tests::cluster::{Cluster, NETWORK6, wait_until_redundant};
 use tests::load::{
     self, BulkReadKey, BulkReadOptions, LoadOptions, LoadOptions6, Retransmit, relay_id_of,
 };
@@ -32,8 +32,8 @@ addresses_per_remote_id = 4
 options = { domain-name = "example.net" }
 
 [[subnet]]
-prefix = "10.16.0.0/14"
-pools = ["10.16.1.0-10.19.255.0"]
+prefix = "10.16.0.0/13"
+pools = ["10.16.1.0-10.23.255.0"]
 relays = ["127.0.1.1"]
 options = { routers = ["10.16.0.1"] }
 
@@ -91,8 +91,12 @@ fn train(cluster: &mut Cluster, clients: u64) -> Result<()> {
     }
     send_junk(cluster, clients / 10)?;
     administer(cluster, clients / 10)?;
-    serve_ipv6(cluster, clients / 4)?;
+    cluster.apply(&[NETWORK, NETWORK6].concat())?;
+    serve_ipv6(cluster, 0, clients / 5)?;
+    overload(cluster, clients / 2)?;
+    // The clean stop saves the counts that the kill would lose.
     restart(cluster, 1)?;
+    serve_without_partner(cluster, clients)?;
     cluster.members.iter_mut().try_for_each(stop)
 }
 
@@ -113,12 +117,43 @@ fn serve_clients(cluster: &Cluster, clients: u64) -> Result<()> {
     Ok(())
 }
 
+/// Offers more new clients than the servers can serve, so that they defer and drop messages.
+fn overload(cluster: &Cluster, clients: u64) -> Result<()> {
+    let options = LoadOptions {
+        first_client: 5_000_000,
+        outstanding: Some(60_000),
+        rate: Some(60_000.0),
+        joined: true,
+        ..load_of(cluster, "dora", clients)?
+    };
+    ensure!(load::run(&options, &AtomicBool::new(false))?.done > 0, "overload: no exchanges");
+    Ok(())
+}
+
+/// Kills one server. The survivor serves from its journal, and merges it when the partner returns.
+fn serve_without_partner(cluster: &mut Cluster, clients: u64) -> Result<()> {
+    wait_until_redundant(cluster)?;
+    cluster.members[1].kill()?;
+    let acks = Some(cluster.folder().join("isolated-acks"));
+    run(&LoadOptions {
+        first_client: 6_000_000,
+        clients_per_relay: NonZeroU32::new(1_000),
+        acks: acks.clone(),
+        ..load_of(cluster, "dora", clients / 4)?
+    })?;
+    run(&LoadOptions { leases: acks, ..load_of(cluster, "renew", clients / 4)? })?;
+    serve_ipv6(cluster, 1_000_000, clients / 25)?;
+    cluster.members[1].start()?;
+    cluster.wait_level()
+}
+
 /// New clients get an address and a prefix, and renew them.
-fn serve_ipv6(cluster: &Cluster, clients: u64) -> Result<()> {
-    cluster.apply(&[NETWORK, NETWORK6].concat())?;
+fn serve_ipv6(cluster: &Cluster, first_client: u32, clients: u64) -> Result<()> {
+    let leases = cluster.folder().join(format!("leases6-{first_client}"));
     for file in ["--acks", "--leases"] {
-        let mut words = vec![format!("--clients={clients}")];
-        words.push(format!("{file}={}", cluster.folder().join("leases6").display()));
+        let mut words =
+            vec![format!("--clients={clients}"), format!("--first-client={first_client}")];
+        words.push(format!("{file}={}", leases.display()));
         words.extend(cluster.servers6().iter().map(|server| format!("--server={server}")));
         let fixed = ["run6", "--relay=[::1]:0", "--retransmit=1s"].map(str::to_owned);
         let options = LoadOptions6::try_parse_from(fixed.into_iter().chain(words))?;
