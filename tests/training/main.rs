@@ -12,7 +12,7 @@ use std::time::Duration;
 use anyhow::{Error, Result, ensure};
 use clap::Parser;
 use tests::client::Client;
-use tests::cluster::{Cluster, NETWORK6, wait_until_redundant};
+use tests::cluster::{Cluster, NETWORK6};
 use tests::load::{
     self, BulkReadKey, BulkReadOptions, LoadOptions, LoadOptions6, Retransmit, relay_id_of,
 };
@@ -132,7 +132,7 @@ fn overload(cluster: &Cluster, clients: u64) -> Result<()> {
 
 /// Kills one server. The survivor serves from its journal, and merges it when the partner returns.
 fn serve_without_partner(cluster: &mut Cluster, clients: u64) -> Result<()> {
-    wait_until_redundant(cluster)?;
+    cluster.wait_level()?;
     cluster.members[1].kill()?;
     let acks = Some(cluster.folder().join("isolated-acks"));
     run(&LoadOptions {
