@@ -14,8 +14,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
 impl Importer<'_> {
-    /// Returns these tags if they are many. All other tags of hosts become classes.
-    pub(super) fn private_tags(&mut self, hosts: &[Host]) -> BTreeSet<String> {
+    /// Completes the tags, and returns those that get no class.
+    pub(super) fn finish_tags(&mut self, hosts: &[Host]) -> BTreeSet<String> {
+        let mut private = self.private_tags(hosts);
+        self.add_classes(hosts, &private);
+        let dependent = self.range_dependent_tags(hosts, &private);
+        if (1..=HOST_TAG_CLASSES_MAX).contains(&dependent.len()) {
+            private = &private - &dependent;
+            self.add_classes(hosts, &private);
+        }
+        private
+    }
+
+    /// Returns the tags that this module describes, if they are many.
+    fn private_tags(&self, hosts: &[Host]) -> BTreeSet<String> {
         let mut private = BTreeSet::from_iter(hosts.iter().flat_map(|host| host.classes.clone()));
         let filters = self.ranges.iter().map(|range| &range.filter);
         let filters =
@@ -28,10 +40,39 @@ impl Importer<'_> {
         if private.len() <= HOST_TAG_CLASSES_MAX {
             private.clear();
         }
-        for host in hosts {
-            host.classes.difference(&private).for_each(|tag| self.tags.set(tag, &host.place, None));
-        }
         private
+    }
+
+    /// Makes a class of each host tag that is not private.
+    fn add_classes(&mut self, hosts: &[Host], private: &BTreeSet<String>) {
+        for host in hosts {
+            host.classes.difference(private).for_each(|tag| self.tags.set(tag, &host.place, None));
+        }
+        self.tags.finish(private);
+        self.options.finish(&self.tags);
+    }
+
+    /// Returns the private tags of hosts that have no address, and whose options may differ between
+    /// ranges. Only a class can express that.
+    fn range_dependent_tags(
+        &mut self,
+        hosts: &[Host],
+        private: &BTreeSet<String>,
+    ) -> BTreeSet<String> {
+        // This is a trial, so its findings are not reported.
+        let report = std::mem::take(&mut self.report);
+        let ranges = std::mem::take(&mut self.ranges);
+        let mut dependent = BTreeSet::new();
+        for host in hosts.iter().filter(|host| host.addresses.is_empty()) {
+            let shared = &host.classes - private;
+            let had = [&shared, &host.classes].map(with_known);
+            let had = had.each_ref().map(Vec::as_slice);
+            if shared != host.classes && self.in_every_range(host, had, ranges.iter()).is_none() {
+                dependent.extend(&host.classes & private);
+            }
+        }
+        (self.report, self.ranges) = (report, ranges);
+        dependent
     }
 
     /// Gives each host its lease time and the settings of its private tags.
@@ -63,8 +104,7 @@ impl Importer<'_> {
         }
         let all = host.classes.clone();
         host.classes.retain(|tag| !private.contains(tag));
-        let had = [&host.classes, &all]
-            .map(|tags| Vec::from_iter(tags.iter().map(String::as_str).chain(["known"])));
+        let had = [&host.classes, &all].map(with_known);
         let had = had.each_ref().map(Vec::as_slice);
         let mut own = match ranges.zip(host.addresses.first()) {
             Some((ranges, address)) => self.of_host_tags(&ranges.of(*address), had, &host.place),
@@ -81,20 +121,36 @@ impl Importer<'_> {
         had: [&[&str]; 2],
         subnets: &Subnets<'_>,
     ) -> Parameters {
-        let ranges = Vec::from_iter(subnets.values().flatten().take(COMPARED_RANGES_MAX + 1));
-        if ranges.len() <= COMPARED_RANGES_MAX {
-            let mut each = ranges.iter().map(|range| self.of_host_tags(&[range], had, &host.place));
-            let first = each.next().unwrap_or_default();
-            if each.all(|other| other == first) {
-                return first;
-            }
+        if let Some(same) = self.in_every_range(host, had, subnets.values().flatten().copied()) {
+            return same;
         }
-        let advice = "This host has no address, so it now gets the options of its tags on every \
-            link. If they also depended on the range or the interface, add one entry for each \
-            `subnet` to hosts.jsonl.";
+        let advice = "This host has no address, so it now gets the same options on every \
+            link. Options that need both its tag and a range or interface tag were not imported. \
+            If there are any, add one entry for each `subnet` to hosts.jsonl.";
         self.report.changed(&host.place, &format!("host {}", host.name), advice);
         self.of_host_tags(&[], had, &host.place)
     }
+
+    /// Returns the settings of a host's tags, unless they differ or the ranges are too many to compare.
+    fn in_every_range<'r>(
+        &mut self,
+        host: &Host,
+        had: [&[&str]; 2],
+        ranges: impl Iterator<Item = &'r Range>,
+    ) -> Option<Parameters> {
+        let ranges = Vec::from_iter(ranges.take(COMPARED_RANGES_MAX + 1));
+        if ranges.len() > COMPARED_RANGES_MAX {
+            return None;
+        }
+        let mut each = ranges.iter().map(|range| self.of_host_tags(&[range], had, &host.place));
+        let first = each.next().unwrap_or_default();
+        each.all(|other| other == first).then_some(first)
+    }
+}
+
+/// Adds the tag that dnsmasq gives to every host.
+fn with_known(tags: &BTreeSet<String>) -> Vec<&str> {
+    tags.iter().map(String::as_str).chain(["known"]).collect()
 }
 
 /// The ranges of one subnet.

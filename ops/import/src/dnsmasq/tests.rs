@@ -223,6 +223,23 @@ fn each_host_may_have_a_tag_of_its_own() {
 }
 
 #[test]
+fn a_host_without_an_address_keeps_options_that_depend_on_its_range() {
+    let text = |place: &str, dependent: usize| {
+        let hosts = (0..20).map(|n| {
+            let filter = if n < dependent { format!("tag:{place},") } else { String::new() };
+            format!("dhcp-host=id:c{n},set:own{n}\ndhcp-option={filter}tag:own{n},17,/root{n}/\n")
+        });
+        let far = "dhcp-range=set:far,10.0.20.100,10.0.20.199,255.255.255.0";
+        format!("{RANGE}\n{far}\n{}", String::from_iter(hosts))
+    };
+    for place in ["far", "!far"] {
+        let pieces = ["/root0/", r#""classes":["own0"]"#, "/root19/", "!own19", "!has no address"];
+        check([("dnsmasq.conf", &text(place, 1))], &pieces);
+    }
+    check([("dnsmasq.conf", &text("far", 11))], &["This host has no address", "![[class]]"]);
+}
+
+#[test]
 fn the_last_domain_for_an_address_counts() {
     let ranges =
         [1, 2, 3].map(|n| format!("dhcp-range=10.0.{n}.0,static,255.255.255.0\n")).concat();
