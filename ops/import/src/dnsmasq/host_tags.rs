@@ -10,24 +10,16 @@ use super::tags::{Filter, matching};
 use crate::hosts::Host;
 use crate::limits::{COMPARED_RANGES_MAX, HOST_TAG_CLASSES_MAX};
 use crate::parameters::Parameters;
+use crate::prefix::Prefix;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
-impl Importer<'_> {
-    /// Completes the tags, and returns those that get no class.
-    pub(super) fn finish_tags(&mut self, hosts: &[Host]) -> BTreeSet<String> {
-        let mut private = self.private_tags(hosts);
-        self.add_classes(hosts, &private);
-        let dependent = self.range_dependent_tags(hosts, &private);
-        if (1..=HOST_TAG_CLASSES_MAX).contains(&dependent.len()) {
-            private = &private - &dependent;
-            self.add_classes(hosts, &private);
-        }
-        private
-    }
+/// The links on which a host has other settings, each named by one of its subnets.
+type Exceptions = Vec<(Prefix, Parameters)>;
 
-    /// Returns the tags that this module describes, if they are many.
-    fn private_tags(&self, hosts: &[Host]) -> BTreeSet<String> {
+impl Importer<'_> {
+    /// Returns these tags if they are many. All other tags of hosts become classes.
+    pub(super) fn private_tags(&mut self, hosts: &[Host]) -> BTreeSet<String> {
         let mut private = BTreeSet::from_iter(hosts.iter().flat_map(|host| host.classes.clone()));
         let filters = self.ranges.iter().map(|range| &range.filter);
         let filters =
@@ -40,55 +32,55 @@ impl Importer<'_> {
         if private.len() <= HOST_TAG_CLASSES_MAX {
             private.clear();
         }
+        for host in hosts {
+            host.classes.difference(&private).for_each(|tag| self.tags.set(tag, &host.place, None));
+        }
         private
     }
 
-    /// Makes a class of each host tag that is not private.
-    fn add_classes(&mut self, hosts: &[Host], private: &BTreeSet<String>) {
-        for host in hosts {
-            host.classes.difference(private).for_each(|tag| self.tags.set(tag, &host.place, None));
-        }
-        self.tags.finish(private);
-        self.options.finish(&self.tags);
-    }
-
-    /// Returns the private tags of hosts that have no address, and whose options may differ between
-    /// ranges. Only a class can express that.
-    fn range_dependent_tags(
-        &mut self,
-        hosts: &[Host],
-        private: &BTreeSet<String>,
-    ) -> BTreeSet<String> {
-        // This is a trial, so its findings are not reported.
-        let report = std::mem::take(&mut self.report);
-        let ranges = std::mem::take(&mut self.ranges);
-        let mut dependent = BTreeSet::new();
-        for host in hosts.iter().filter(|host| host.addresses.is_empty()) {
-            let shared = &host.classes - private;
-            let had = [&shared, &host.classes].map(with_known);
-            let had = had.each_ref().map(Vec::as_slice);
-            if shared != host.classes && self.in_every_range(host, had, ranges.iter()).is_none() {
-                dependent.extend(&host.classes & private);
-            }
-        }
-        (self.report, self.ranges) = (report, ranges);
-        dependent
-    }
-
-    /// Gives each host its lease time and the settings of its private tags.
+    /// Gives each host its lease time and the settings of its private tags. A host without an
+    /// address gets another entry for each link on which these settings differ.
     pub(super) fn settle_hosts(
         &mut self,
-        hosts: &mut [Host],
+        hosts: &mut Vec<Host>,
         private: &BTreeSet<String>,
         subnets: &Subnets<'_>,
     ) {
         let indexes =
             BTreeMap::from_iter(subnets.iter().map(|(it, own)| (*it, HostRanges::new(own))));
-        for host in hosts {
+        let mut entries = Vec::new();
+        for host in hosts.iter_mut() {
             let index = host.subnet.and_then(|prefix| indexes.get(&prefix));
-            let own = self.resolve_tags(host, private, index, subnets).within(&host.parameters);
-            self.generated.for_host(host, own, &mut self.report);
+            let (own, exceptions) = self.resolve_tags(host, private, index, subnets);
+            for (prefix, own) in exceptions {
+                entries.push((Host { subnet: Some(prefix), ..host.clone() }, own));
+            }
+            self.settle_host(host, own);
         }
+        // The added entries come last, so that they use only the classes that are left.
+        let mut taken = BTreeSet::new();
+        for host in hosts.iter().filter(|_| !entries.is_empty()) {
+            let link = host.subnet.map(|prefix| self.link_of(prefix));
+            taken.extend(host.keys.iter().map(|key| (key.clone(), link.clone())));
+        }
+        for (mut entry, own) in entries {
+            let link = entry.subnet.map(|prefix| self.link_of(prefix));
+            entry.keys.retain(|key| !taken.contains(&(key.clone(), link.clone())));
+            if !entry.keys.is_empty() {
+                self.settle_host(&mut entry, own);
+                hosts.push(entry);
+            }
+        }
+    }
+
+    fn settle_host(&mut self, host: &mut Host, mut own: Parameters) {
+        own.leave_out_timers(&host.place, &mut self.report);
+        self.generated.for_host(host, own.within(&host.parameters), &mut self.report);
+    }
+
+    /// Returns the name of a subnet's shared network, or else the subnet.
+    pub(super) fn link_of(&self, prefix: Prefix) -> Result<String, Prefix> {
+        self.links.get(&prefix).cloned().ok_or(prefix)
     }
 
     /// Removes the private tags of a host, and returns the settings that replace them.
@@ -98,59 +90,64 @@ impl Importer<'_> {
         private: &BTreeSet<String>,
         ranges: Option<&HostRanges<'_>>,
         subnets: &Subnets<'_>,
-    ) -> Parameters {
+    ) -> (Parameters, Exceptions) {
         if host.classes.is_disjoint(private) {
-            return Parameters::default();
+            return Default::default();
         }
         let all = host.classes.clone();
         host.classes.retain(|tag| !private.contains(tag));
-        let had = [&host.classes, &all].map(with_known);
+        let had = [&host.classes, &all]
+            .map(|tags| Vec::from_iter(tags.iter().map(String::as_str).chain(["known"])));
         let had = had.each_ref().map(Vec::as_slice);
-        let mut own = match ranges.zip(host.addresses.first()) {
-            Some((ranges, address)) => self.of_host_tags(&ranges.of(*address), had, &host.place),
+        match ranges.zip(host.addresses.first()) {
+            Some((ranges, address)) => {
+                (self.of_host_tags(&ranges.of(*address), had, &host.place), Vec::new())
+            }
             None => self.in_any_range(host, had, subnets),
-        };
-        own.leave_out_timers(&host.place, &mut self.report);
-        own
+        }
     }
 
-    /// A host without an address has the same options on every link.
+    /// Returns the settings of a host without an address.
     fn in_any_range(
         &mut self,
         host: &Host,
         had: [&[&str]; 2],
         subnets: &Subnets<'_>,
-    ) -> Parameters {
-        if let Some(same) = self.in_every_range(host, had, subnets.values().flatten().copied()) {
-            return same;
+    ) -> (Parameters, Exceptions) {
+        if let Some(mut links) = self.on_each_link(host, had, subnets) {
+            let count = |own: &&Parameters| links.iter().filter(|it| it.1 == **own).count();
+            let usual =
+                links.iter().rev().map(|it| &it.1).max_by_key(count).cloned().unwrap_or_default();
+            links.retain(|(_, own)| *own != usual);
+            return (usual, links);
         }
-        let advice = "This host has no address, so it now gets the same options on every \
-            link. Options that need both its tag and a range or interface tag were not imported. \
-            If there are any, add one entry for each `subnet` to hosts.jsonl.";
+        let advice = "This host has no address, so it now gets the same options on every link. \
+            Options that need both its tag and a range or interface tag were not imported. If \
+            there are any, add one entry for each `subnet` to hosts.jsonl.";
         self.report.changed(&host.place, &format!("host {}", host.name), advice);
-        self.of_host_tags(&[], had, &host.place)
+        (self.of_host_tags(&[], had, &host.place), Vec::new())
     }
 
-    /// Returns the settings of a host's tags, unless they differ or the ranges are too many to compare.
-    fn in_every_range<'r>(
+    /// Returns `None` if the settings differ within a link, or the ranges are too many to compare.
+    fn on_each_link(
         &mut self,
         host: &Host,
         had: [&[&str]; 2],
-        ranges: impl Iterator<Item = &'r Range>,
-    ) -> Option<Parameters> {
-        let ranges = Vec::from_iter(ranges.take(COMPARED_RANGES_MAX + 1));
-        if ranges.len() > COMPARED_RANGES_MAX {
+        subnets: &Subnets<'_>,
+    ) -> Option<Vec<(Prefix, Parameters)>> {
+        if subnets.values().flatten().nth(COMPARED_RANGES_MAX).is_some() {
             return None;
         }
-        let mut each = ranges.iter().map(|range| self.of_host_tags(&[range], had, &host.place));
-        let first = each.next().unwrap_or_default();
-        each.all(|other| other == first).then_some(first)
+        let mut links = BTreeMap::new();
+        for range in subnets.values().flatten() {
+            let own = self.of_host_tags(&[range], had, &host.place);
+            let link = links.entry(self.link_of(range.prefix));
+            if link.or_insert_with(|| (range.prefix, own.clone())).1 != own {
+                return None;
+            }
+        }
+        Some(links.into_values().collect())
     }
-}
-
-/// Adds the tag that dnsmasq gives to every host.
-fn with_known(tags: &BTreeSet<String>) -> Vec<&str> {
-    tags.iter().map(String::as_str).chain(["known"]).collect()
 }
 
 /// The ranges of one subnet.

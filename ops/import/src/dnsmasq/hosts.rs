@@ -202,7 +202,7 @@ impl Importer<'_> {
             if !self.locate(&mut line) {
                 continue;
             }
-            let link = line.host.subnet.map(|it| self.links.get(&it).cloned().ok_or(it));
+            let link = line.host.subnet.map(|it| self.link_of(it));
             if line.is_by_name()
                 && !seen_names.insert((line.host.name.to_ascii_lowercase(), link.clone()))
             {

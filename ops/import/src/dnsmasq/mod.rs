@@ -274,7 +274,9 @@ impl<'s> Importer<'s> {
         }
         self.tags.classes().for_each(|class| self.generated.reserve_name(&class.name));
         let (mut hosts, reservations) = self.hosts();
-        let private = self.finish_tags(&hosts);
+        let private = self.private_tags(&hosts);
+        self.tags.finish(&private);
+        self.options.finish(&self.tags);
         self.report_differences(config);
         self.ignore();
         let (ranges, mut subnets) = (std::mem::take(&mut self.ranges), Subnets::new());

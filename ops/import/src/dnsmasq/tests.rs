@@ -224,19 +224,18 @@ fn each_host_may_have_a_tag_of_its_own() {
 
 #[test]
 fn a_host_without_an_address_keeps_options_that_depend_on_its_range() {
-    let text = |place: &str, dependent: usize| {
-        let hosts = (0..20).map(|n| {
-            let filter = if n < dependent { format!("tag:{place},") } else { String::new() };
-            format!("dhcp-host=id:c{n},set:own{n}\ndhcp-option={filter}tag:own{n},17,/root{n}/\n")
-        });
-        let far = "dhcp-range=set:far,10.0.20.100,10.0.20.199,255.255.255.0";
-        format!("{RANGE}\n{far}\n{}", String::from_iter(hosts))
-    };
-    for place in ["far", "!far"] {
-        let pieces = ["/root0/", r#""classes":["own0"]"#, "/root19/", "!own19", "!has no address"];
-        check([("dnsmasq.conf", &text(place, 1))], &pieces);
-    }
-    check([("dnsmasq.conf", &text("far", 11))], &["This host has no address", "![[class]]"]);
+    let hosts = (0..20)
+        .map(|n| format!("dhcp-host=id:c{n},set:own{n}\ndhcp-boot=tag:far,tag:own{n},image{n}.\n"));
+    let far = "dhcp-range=set:far,10.0.20.100,10.0.20.199,255.255.255.0";
+    let text = format!("{RANGE}\n{far}\n{}", String::from_iter(hosts));
+    let entry = r#""subnet":"10.0.20.0/24","client-id":["63:37"],"boot":{"file":"image7."}"#;
+    check([("dnsmasq.conf", &text)], &[entry, "![[class]]", "!has no address"]);
+
+    let reserved = format!("{text}dhcp-host=id:c7,10.0.20.7");
+    check([("dnsmasq.conf", &reserved)], &["10.0.20.7", "!image7.", "!the same client"]);
+
+    let same_link = format!("{text}dhcp-range=10.0.20.200,10.0.20.209,255.255.255.0");
+    check([("dnsmasq.conf", &same_link)], &["This host has no address"]);
 }
 
 #[test]
