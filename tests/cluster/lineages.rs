@@ -3,6 +3,7 @@
 
 use std::fs;
 use std::net::Ipv4Addr;
+use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use tests::client::Client;
@@ -95,6 +96,42 @@ fn a_member_that_the_backup_lacks_stops_and_hands_over_although_its_id_is_reused
         is_replaced(member)?;
     }
     hands_over(&cluster, 1, address)
+}
+
+// proves [AV-T2]
+#[test]
+fn a_move_after_the_backup_replaces_the_last_transaction_before_it() -> Result<()> {
+    let mut cluster = Cluster::unformed(3, false)?;
+    cluster.members[0].start()?;
+    cluster.members[0].succeed(&["cluster", "init"])?;
+    cluster.apply(NETWORK)?;
+    cluster.wait_ready()?;
+    let relay = cluster.relay(1, 0)?;
+    let on_line = |line: &[u8]| Client { relay_agent: Some(line.to_vec()), ..Client::new(1) };
+    let client = on_line(b"\x01\x08old-line");
+    let address = client.obtain(&relay)?.yiaddr;
+    // The client's transactions must be the last entries of the backup.
+    let backup = std::thread::scope(|scope| {
+        let backup = scope.spawn(|| back_up(&cluster));
+        while !backup.is_finished() {
+            relay.exchange(&client.request_reboot(address), TIMEOUT)?;
+            wait::hold(Duration::from_millis(100));
+        }
+        backup.join().expect("the backup does not panic")
+    })?;
+    // With enough entries in between, the log indexes do not show the order.
+    (2..12).try_for_each(|number| Client::new(number).obtain(&relay).map(drop))?;
+    ensure!(on_line(b"\x01\x08new-line").obtain(&relay)?.yiaddr == address);
+    // The log's time stands still for this long.
+    wait::hold(Duration::from_secs(3));
+    cluster.members[0].kill()?;
+    restore(&mut cluster.members[2], &backup)?;
+    cluster.members[0].start()?;
+    is_replaced(&cluster.members[0])?;
+    hands_over(&cluster, 0, address)?;
+    let lease = cluster.members[2].succeed(&["lease", "list", "--output", "json"])?;
+    ensure!(lease.contains("new-line") && !lease.contains("old-line"), "{lease}");
+    Ok(())
 }
 
 // proves [AV-E3]

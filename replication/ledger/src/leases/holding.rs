@@ -81,6 +81,16 @@ const SPREAD_MILLIS: i64 = 1000;
 const STEPS_LEN_MAX: usize = 1024;
 
 impl WallClock {
+    /// Returns the time at which a restored log continues. `last` is that of its last entry.
+    ///
+    /// Merged transactions from the gap are spread over the second before this time. That second
+    /// must follow the backup, or the backup's last transactions would look newer than them.
+    // [AV-T1] Apart from that second, the log's time has stood still.
+    pub fn after_restore(last: LogTime, wall: Timestamp) -> LogTime {
+        let elapsed = wall.millis_since(last.wall).clamp(0, SPREAD_MILLIS);
+        LogTime { at: last.at.plus_millis(elapsed), wall }
+    }
+
     /// True if this time of an entry begins another part.
     pub(crate) fn has_stepped(&self, time: LogTime) -> bool {
         let difference = time.wall.millis_since(time.at);

@@ -18,8 +18,8 @@ use crate::recovery::restore::{ClusterKeys, Restoration, Restored};
 use crate::recovery::restore_notice::Notice;
 use bytes::Bytes;
 use replication_ledger::{
-    Batch, Command, LedgerView, LogTime, LossyRecovery, MemberId, Outcome, PartnerDown, Proposal,
-    Role, Session, ipv6_wait, lease_seconds_max,
+    Batch, Command, LedgerView, LossyRecovery, MemberId, Outcome, PartnerDown, Proposal, Role,
+    Session, WallClock, ipv6_wait, lease_seconds_max,
 };
 use replication_member::plan_assertion;
 use storage::{CommittedEntry, EntryContent, LogStore, StorageError, encoding};
@@ -158,9 +158,7 @@ impl Entries {
             sequence: 0,
             commands: vec![command],
         };
-        // [AV-T1] The log's time has stood still since the backup, so the wall clock ends no lease.
-        let at = store.view().globals().log_time.at;
-        let log_time = LogTime { at, wall: restoration.now };
+        let log_time = WallClock::after_restore(store.view().globals().log_time, restoration.now);
         let batch = Batch { log_time, proposals: vec![proposal] };
         let version = store.view().globals().version;
         let content =
