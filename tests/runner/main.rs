@@ -64,8 +64,8 @@ fn target_folder() -> Result<PathBuf> {
 /// Builds what a part needs, and returns its jobs.
 fn plan(part: &'static Part, profile: &str, suites: &mut Suites) -> Result<Vec<Job>> {
     suites.build_programs(profile)?;
-    let mut jobs = Vec::new();
-    for step in part.steps {
+    let mut jobs: Vec<Job> = Vec::new();
+    for (number, step) in (1..).zip(part.steps) {
         let commands = match *step {
             Step::Script(name, command) => vec![(name.to_owned(), command.to_owned())],
             Step::Rust(selection, arguments) => suites.commands(profile, selection, arguments)?,
@@ -73,6 +73,9 @@ fn plan(part: &'static Part, profile: &str, suites: &mut Suites) -> Result<Vec<J
         ensure!(!commands.is_empty(), "a step of the part `{}` selects no test", part.name);
         for (name, command) in commands {
             let name = if name == part.name { name } else { format!("{}.{name}", part.name) };
+            // Several steps can run the same suite, and each needs its own log file.
+            let is_taken = jobs.iter().any(|job| job.name == name);
+            let name = if is_taken { format!("{name}.{number}") } else { name };
             let is_rust = matches!(step, Step::Rust(..));
             jobs.push(Job { name, command, part, profile: profile.to_owned(), is_rust });
         }
