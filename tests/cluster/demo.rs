@@ -48,7 +48,6 @@ fn demo_shows(environment: &[&str], exit_after: Option<&str>, expected: &[&str])
     }
     ensure!(child.wait().context("cannot wait")?.success(), "{said}");
     for words in expected.iter().chain(&[
-        "this is a debug build",
         "with two servers and a witness",
         "200 served",
         "killed      the leader, ",
@@ -58,6 +57,7 @@ fn demo_shows(environment: &[&str], exit_after: Option<&str>, expected: &[&str])
     ]) {
         ensure!(said.contains(words), "{words:?} is not in:\n{said}");
     }
+    ensure!(said.contains("this is a debug build") == cfg!(debug_assertions), "{said}");
     traffic
 }
 
