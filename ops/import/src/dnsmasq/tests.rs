@@ -228,7 +228,8 @@ fn a_host_without_an_address_keeps_options_that_depend_on_its_range() {
         .map(|n| format!("dhcp-host=id:c{n},set:own{n}\ndhcp-boot=tag:far,tag:own{n},image{n}.\n"));
     let far = "dhcp-range=set:far,10.0.20.100,10.0.20.199,255.255.255.0";
     let text = format!("{RANGE}\n{far}\n{}", String::from_iter(hosts));
-    let entry = r#""subnet":"10.0.20.0/24","client-id":["63:37"],"boot":{"file":"image7."}"#;
+    let entry =
+        r#""subnet":"10.0.20.0/24","client-id":["00:63:37","63:37"],"boot":{"file":"image7."}"#;
     check([("dnsmasq.conf", &text)], &[entry, "![[class]]", "!has no address"]);
 
     let reserved = format!("{text}dhcp-host=id:c7,10.0.20.7");
