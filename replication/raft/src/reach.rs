@@ -33,6 +33,10 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         let begun = self.clocks.boot();
         loop {
             let reached = self.reach_from_all(newcomer).await;
+            // Voters answer only the leader, so the new one must repeat the check.
+            if !self.leads() {
+                return Err(ReplicationError::NotLeader { leader: self.leader() });
+            }
             let waited = self.clocks.boot().millis_since(begun);
             if reached.is_ok() || waited >= limits::REACH_MILLIS {
                 return reached;

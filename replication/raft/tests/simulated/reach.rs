@@ -88,3 +88,24 @@ fn members_that_have_just_met_are_not_called_unreachable() {
         });
     }
 }
+
+#[test]
+fn a_join_continues_if_the_leader_changes_during_the_connectivity_check() {
+    SimRuntime::with_seed(11).block_on(async {
+        let network = Arc::new(MemoryNetwork::default());
+        let pair = group(&network, &[Role::Server, Role::Server]).await;
+        let third = Machine::new(3, Role::Server, &network, &pair[0].entropy).await;
+        let first = &pair[0].member;
+        let token = first.mint_join_token().expect("belongs to a cluster");
+        assert_eq!(first.leader(), Some(MemberId(1)));
+
+        network.block(&address(2), &address(3));
+        let transfer = async {
+            SimRuntime::sleep(Duration::from_millis(500)).await;
+            first.transfer_leader(MemberId(2)).await.expect("both servers are running");
+            network.heal_all();
+        };
+        let (joined, ()) = tokio::join!(third.member.join(first.peer_address(), &token), transfer);
+        joined.expect("the new leader repeats the check");
+    });
+}
