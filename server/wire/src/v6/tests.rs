@@ -166,6 +166,8 @@ fn texts_become_these_octets_and_the_same_texts_again() {
         ("vendor-class", &["00:00:01:57:00:00"], "00000157 0000"),
         ("vendor-class", &["01:02"], "0102"),
         ("bootfile-param", &["a", "bc"], "0001 61 0002 6263"),
+        ("ntp-server", &["1.2.3.4."], "0003 0009 0131 0132 0133 0134 00"),
+        ("ntp-server", &[r"\058\0581"], "0003 0005 033a3a31 00"),
         (
             "ntp-server",
             &["ff05::101", "a"],

@@ -28,7 +28,7 @@ use super::o159_port_parameters::PORT_PARAMETERS;
 use super::o162_encrypted_dns::ENCRYPTED_DNS;
 use super::o212_ipv6_rapid_deployment::IPV6_RAPID_DEPLOYMENT;
 use super::o221_vss::Vss;
-use super::structure::Structure;
+use super::structure::{Structure, disambiguate_name};
 use crate::error::{DecodeReason, TextError};
 
 /// The longest value in octets that can be given as text. It fits into a message beside the header.
@@ -484,7 +484,14 @@ fn parse_sip_servers(values: &[&str], out: &mut Vec<u8>) -> Result<(), TextError
 
 fn sip_servers(value: &[u8]) -> Result<Vec<String>, DecodeReason> {
     match value.split_first().ok_or(DecodeReason::OptionLength)? {
-        (&SIP_NAMES, names) => o119_domain_search::decode(names),
+        (&SIP_NAMES, names) => {
+            let names = o119_domain_search::decode(names)?;
+            // One ordinary name is enough to make the parser read all of them as names.
+            if names.iter().any(|name| name.parse::<Ipv4Addr>().is_err()) {
+                return Ok(names);
+            }
+            Ok(names.into_iter().map(disambiguate_name).collect())
+        }
         (&SIP_ADDRESSES, list) => {
             Format::AddressList.check_received(list)?;
             Ok(addresses(list))

@@ -7,7 +7,7 @@
 use super::format::{hexadecimal, parse_hexadecimal};
 use super::o119_domain_search::encode_name;
 use super::structure::{Structure, addresses, number, parts, push_addresses, push_counted};
-use super::structure::{exactly, single_name};
+use super::structure::{disambiguate_name, escape_in_name, exactly, single_name};
 use std::net::Ipv4Addr;
 
 pub(crate) static CABLELABS: Structure = Structure {
@@ -42,14 +42,14 @@ fn show(code: u8, value: &[u8]) -> Option<String> {
         // The primary and secondary DHCP servers; the key distribution centres.
         (1 | 2, 4) | (10, _) => addresses(value),
         (3, _) => match value.split_first()? {
-            (&NAME, name) => single_name(name),
+            (&NAME, name) => single_name(name).map(disambiguate_name),
             (&ADDRESS, address) if address.len() == 4 => addresses(address),
             _ => None,
         },
         // Times and counts of Kerberos requests.
         (4 | 5, 12) => Some(fields(4)),
         // The Kerberos realm.
-        (6, _) => single_name(value),
+        (6, _) => Some(escape_in_name(&single_name(value)?, |c| c.is_ascii_lowercase())),
         // Use of ticket granting tickets; the provisioning timer, minutes.
         (7 | 8, 1) => Some(fields(1)),
         // The security tickets that the client must delete.

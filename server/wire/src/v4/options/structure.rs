@@ -69,6 +69,17 @@ pub(crate) fn single_name(octets: &[u8]) -> Option<String> {
     names.is_empty().then_some(name)
 }
 
+/// Adds the final dot to a name that would otherwise be parsed as an IPv4 address.
+pub(crate) fn disambiguate_name(name: String) -> String {
+    if name.parse::<Ipv4Addr>().is_ok() { name + "." } else { name }
+}
+
+/// Writes the characters that an option accepts only in escaped form as `\DDD`.
+pub(crate) fn escape_in_name(name: &str, needs_escape: fn(char) -> bool) -> String {
+    let text = |c| if needs_escape(c) { format!("\\{:03}", u32::from(c)) } else { c.to_string() };
+    name.chars().map(text).collect()
+}
+
 /// Appends the result of `write`, after its length in one octet.
 pub(crate) fn push_counted(
     out: &mut Vec<u8>,

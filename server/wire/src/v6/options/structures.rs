@@ -3,7 +3,9 @@
 use super::{OptionCode, Options};
 use crate::v4::options::format::{escape_text, hexadecimal, parse_hexadecimal, unescape_text};
 use crate::v4::options::o119_domain_search::encode_name;
-use crate::v4::options::structure::{Structure, parts, single_name};
+use crate::v4::options::structure::{
+    Structure, disambiguate_name, escape_in_name, parts, single_name,
+};
 use crate::v6::Writer;
 use std::net::{IpAddr, Ipv6Addr};
 use std::ops::RangeBounds;
@@ -95,7 +97,7 @@ pub(super) static NTP_SERVERS: Structure = Structure {
     is_list: true,
     read: |value| {
         let source = |(code, value): (OptionCode, &[u8])| match code {
-            NTP_NAME => single_name(value),
+            NTP_NAME => Some(disambiguate_name(escape_in_name(&single_name(value)?, |c| c == ':'))),
             _ => Some(Ipv6Addr::from(<[u8; 16]>::try_from(value).ok()?).to_string()),
         };
         Options::decode(value).ok()?.iter().map(source).collect()

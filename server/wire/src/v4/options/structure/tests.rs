@@ -219,6 +219,14 @@ fn examples_of_rfc6225() {
 }
 
 #[test]
+fn ambiguous_names_are_printed_in_a_form_that_parses_again() {
+    check(120, &["1.2.3.4."], b"\x00\x011\x012\x013\x014\x00");
+    check(120, &["1.2.3.4", "a"], b"\x00\x011\x012\x013\x014\x00\x01a\x00");
+    check(122, &["3 1.2.3.4."], b"\x03\x0a\x00\x011\x012\x013\x014\x00");
+    check(122, &[r"6 A\098"], b"\x06\x04\x02Ab\x00");
+}
+
+#[test]
 fn access_networks_are_described() {
     check(122, &["1 192.0.2.1", "2 192.0.2.2", "3 mta.example"], &{
         let servers = [1, 4, 192, 0, 2, 1, 2, 4, 192, 0, 2, 2];
