@@ -123,7 +123,8 @@ impl Importer<'_> {
         }
         let advice = "This host has no address, so it now gets the same options on every link. \
             Options that need both its tag and a range or interface tag were not imported. If \
-            there are any, add one entry for each `subnet` to hosts.jsonl.";
+            there are any, give the host an address and import again. If they differ only between \
+            links, you can instead add one entry for each `subnet` to hosts.jsonl.";
         self.report.changed(&host.place, &format!("host {}", host.name), advice);
         (self.of_host_tags(&[], had, &host.place), Vec::new())
     }
