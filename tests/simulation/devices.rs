@@ -2,7 +2,9 @@
 //! knows each by its true MAC address.
 
 use crate::ipv6::{ADDRESSES, PREFIXES};
-use crate::oracle::VPNS_LEN;
+use crate::leased::device;
+use crate::oracle::{VPNS_LEN, vpn_of};
+use crate::packets::CIRCUIT_ID;
 use crate::world::World;
 use replication_ledger::{BindingState, Command, IdentifyBy, LedgerView, ReservationKey, Settings};
 
@@ -180,6 +182,18 @@ impl World {
         self.quiet_second();
     }
 
+    /// True if an earlier forgery left another client with a lease for this MAC address and circuit.
+    /// No server can tell the two clients apart [AV-Q13].
+    fn is_another_device(&self, me: usize, client: usize, identity: Identity, vpn: usize) -> bool {
+        let circuit = [self.clients[identity.line].circuit];
+        self.nodes[me].table.bindings_of_hardware(&self.clients[identity.mac].hardware).any(|it| {
+            it.vpn() == vpn_of(vpn).number()
+                && it.state == BindingState::Active
+                && it.relay_sub_option(CIRCUIT_ID) == Some(&circuit)
+                && device(&it.client, &it.hardware) != self.clients[client].key
+        })
+    }
+
     /// The client gets nothing, or a lease of its own beside the victim's reserved one.
     fn imitate(&mut self, me: usize, client: usize, victim: usize, position: usize) {
         // DHCPv4 has only circuits. A forger on its victim's circuit is the same device, and one on
@@ -191,6 +205,9 @@ impl World {
         }
         let (own, new) = (self.clients[client].identity, self.new_identity(client));
         for identity in [Identity { mac: victim, ..new }, Identity { line: victim, ..new }] {
+            if position < VPNS_LEN && self.is_another_device(me, client, identity, position) {
+                continue;
+            }
             let held = self.oracle.held_by(&self.clients[victim].key, position, self.now);
             let binding = held.and_then(|it| it.binding(&self.nodes[me].table));
             if victim != client && binding.is_some_and(|it| it.state == BindingState::Active) {

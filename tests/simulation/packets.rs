@@ -21,7 +21,7 @@ use std::net::Ipv4Addr;
 
 /// The address of the relay agent in each VPN. It is in no pool.
 const RELAY_HOST: usize = 14;
-const CIRCUIT_ID: u8 = 1;
+pub(crate) const CIRCUIT_ID: u8 = 1;
 const VSS: u8 = 151;
 
 /// The encoded DHCPACKs of a run, which wait for their permits.
