@@ -7,8 +7,10 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use tests::client::Client;
-use tests::cluster::{Cluster, NETWORK, has_its_share, status};
+use tests::client6::Client6;
+use tests::cluster::{Cluster, NETWORK, NETWORK6, has_its_share, status};
 use tests::member::MemberProcess;
+use tests::packet6::option::INTERFACE_ID;
 use tests::wait::{self, TIMEOUT};
 
 use crate::rejoin::done;
@@ -102,11 +104,17 @@ fn a_member_that_the_backup_lacks_stops_and_hands_over_although_its_id_is_reused
 #[test]
 fn a_move_after_the_backup_replaces_the_last_transaction_before_it() -> Result<()> {
     let mut cluster = Cluster::unformed(3, false)?;
+    cluster.members.iter_mut().try_for_each(MemberProcess::serve_ipv6)?;
     cluster.members[0].start()?;
     cluster.members[0].succeed(&["cluster", "init"])?;
-    cluster.apply(NETWORK)?;
+    cluster.apply(&format!("{NETWORK}{NETWORK6}"))?;
     cluster.wait_ready()?;
-    let relay = cluster.relay(1, 0)?;
+    let (relay, relay6) = (cluster.relay(1, 0)?, cluster.relay6(0)?);
+    let on_line6 = |line: &str| Client6 {
+        relay_options: vec![(INTERFACE_ID, line.into())],
+        ..Client6::new(1)
+    };
+    let reply = on_line6("old-line").obtain(&relay6)?;
     let on_line = |line: &[u8]| Client { relay_agent: Some(line.to_vec()), ..Client::new(1) };
     let client = on_line(b"\x01\x08old-line");
     let address = client.obtain(&relay)?.yiaddr;
@@ -115,6 +123,7 @@ fn a_move_after_the_backup_replaces_the_last_transaction_before_it() -> Result<(
         let backup = scope.spawn(|| back_up(&cluster));
         while !backup.is_finished() {
             relay.exchange(&client.request_reboot(address), TIMEOUT)?;
+            relay6.exchange(&on_line6("old-line").renew(&reply), TIMEOUT)?;
             wait::hold(Duration::from_millis(100));
         }
         backup.join().expect("the backup does not panic")
@@ -122,6 +131,7 @@ fn a_move_after_the_backup_replaces_the_last_transaction_before_it() -> Result<(
     // With enough entries in between, the log indexes do not show the order.
     (2..12).try_for_each(|number| Client::new(number).obtain(&relay).map(drop))?;
     ensure!(on_line(b"\x01\x08new-line").obtain(&relay)?.yiaddr == address);
+    ensure!(on_line6("new-line").obtain(&relay6)?.leases() == reply.leases());
     // The log's time stands still for this long.
     wait::hold(Duration::from_secs(3));
     cluster.members[0].kill()?;
@@ -129,8 +139,11 @@ fn a_move_after_the_backup_replaces_the_last_transaction_before_it() -> Result<(
     cluster.members[0].start()?;
     is_replaced(&cluster.members[0])?;
     hands_over(&cluster, 0, address)?;
-    let lease = cluster.members[2].succeed(&["lease", "list", "--output", "json"])?;
-    ensure!(lease.contains("new-line") && !lease.contains("old-line"), "{lease}");
+    for family in ["ipv4", "ipv6"] {
+        let list = ["lease", "list", "--family", family, "--output", "json"];
+        let leases = cluster.members[2].succeed(&list)?;
+        ensure!(leases.contains("new-line") && !leases.contains("old-line"), "{leases}");
+    }
     Ok(())
 }
 
