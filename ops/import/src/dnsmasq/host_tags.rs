@@ -122,9 +122,10 @@ impl Importer<'_> {
             return (usual, links);
         }
         let advice = "This host has no address, so it now gets the same options on every link. \
-            Options that need both its tag and a range or interface tag were not imported. If \
-            there are any, give the host an address and import again. If they differ only between \
-            links, you can instead add one entry for each `subnet` to hosts.jsonl.";
+            Its options were evaluated as if no range or interface tag were set: lines that need \
+            such a tag were dropped, and lines that exclude one always apply. If there are such \
+            lines and the host stays on one link, give it an address and import again. If its \
+            options differ only between links, add one entry for each `subnet` to hosts.jsonl.";
         self.report.changed(&host.place, &format!("host {}", host.name), advice);
         (self.of_host_tags(&[], had, &host.place), Vec::new())
     }
