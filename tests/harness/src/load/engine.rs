@@ -472,6 +472,9 @@ impl<'a> Engine<'a> {
 
     /// Repeats messages that were not answered in time, or gives their exchanges up.
     fn overdue(&mut self, now: u64) {
+        // Retransmitting a full table causes more replies than one turn of the loop reads. Without
+        // this, replies would wait in the socket for seconds and be recorded with the wrong time.
+        while self.options.retransmit != Retransmit::Never && self.receive() >= BATCH {}
         for index in self.table.places() {
             let exchange = self.table[index];
             if exchange.step == ExchangeStep::Free || exchange.deadline_ns > now {
@@ -607,5 +610,36 @@ impl<'a> Engine<'a> {
         self.counters.summary.send_errors = self.sockets.iter().map(|each| each.send_errors).sum();
         self.counters.summary.packets_sent = self.sockets.iter().map(|each| each.sent).sum();
         self.counters.finish(stopped, self.options.rate.is_some())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::null_server::answer;
+    use super::super::packet::BUF;
+    use super::*;
+    use std::net::UdpSocket;
+    use std::time::Duration;
+
+    #[test]
+    fn replies_that_have_arrived_are_read_before_a_retransmission() -> Result<()> {
+        const CLIENTS: u32 = 3 * BATCH as u32;
+        let local = |port| SocketAddrV4::new(Ipv4Addr::LOCALHOST, port);
+        let server = UdpSocket::bind(local(0))?;
+        let mut options = LoadOptions::new(vec![local(server.local_addr()?.port())], local(0));
+        options.outstanding = Some(CLIENTS);
+        options.retransmit = Retransmit::Every(Duration::from_nanos(1));
+        let mut engine = Engine::new(&options)?;
+        let (mut request, mut reply) = ([0; BUF], [0; BUF]);
+        for _ in 0..CLIENTS {
+            assert!(engine.begin(0));
+            engine.flush();
+            let (length, from) = server.recv_from(&mut request)?;
+            let length = answer(&request[..length], Ipv4Addr::LOCALHOST, &mut reply);
+            server.send_to(&reply[..length.context("no offer")?], from)?;
+        }
+        engine.overdue(engine.now());
+        assert_eq!(engine.counters.summary.retransmissions, 0);
+        Ok(())
     }
 }

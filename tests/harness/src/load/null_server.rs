@@ -49,7 +49,7 @@ pub fn serve_null(options: &NullServerOptions, stop: &AtomicBool) -> Result<()> 
     Ok(())
 }
 
-fn answer(packet: &[u8], server: Ipv4Addr, reply: &mut [u8; BUF]) -> Option<usize> {
+pub(super) fn answer(packet: &[u8], server: Ipv4Addr, reply: &mut [u8; BUF]) -> Option<usize> {
     if packet.len() < 244 || packet[0] != 1 {
         return None;
     }

@@ -10,7 +10,7 @@ use super::leases::{Holder, Leases};
 use super::packet::{Agent, Answer, Question};
 use super::{LoadOptions6, WantedIas};
 use crate::load::run_counters::cpu_seconds;
-use crate::load::socket::BatchSocket;
+use crate::load::socket::{BATCH, BatchSocket};
 use crate::load::{Histogram, Latency, Summary};
 use crate::packet6::kind;
 
@@ -78,7 +78,10 @@ impl Engine<'_> {
                 self.summary.packets_received += 1;
                 self.summary.extra_replies += u64::from(self.take(index, now).is_none());
             }
-            if now - looked >= Duration::from_millis(TICK_MS.into()) {
+            // Unread replies may answer the messages that would be retransmitted.
+            let is_behind =
+                count >= BATCH && self.options.retransmit.is_some() && !self.is_over(now);
+            if !is_behind && now - looked >= Duration::from_millis(TICK_MS.into()) {
                 looked = now;
                 (0..self.exchanges.len()).for_each(|place| self.time_out(place, now));
             }
