@@ -8,7 +8,7 @@ use anyhow::{Context, Result, ensure};
 use tests::check::check;
 use tests::cluster::Cluster;
 use tests::load::{Ack, Background, LoadOptions, Retransmit, read_acks, service_gap};
-use tests::tier::deadline;
+use tests::tier::{deadline, is_long};
 use tests::wait;
 
 const KILLS: usize = 20;
@@ -42,7 +42,8 @@ fn no_acked_binding_is_lost_when_the_leader_is_killed_twenty_times() -> Result<(
     let acks_path = cluster.folder().join("acks");
     let mut options = LoadOptions::new(cluster.servers(), cluster.relay_address(1));
     options.rate = Some(500.0);
-    options.outstanding = Some(5_000);
+    // The retransmissions of 5,000 clients would overload the light build.
+    options.outstanding = Some(if is_long() { 5_000 } else { 250 });
     options.duration = Duration::from_secs(3600);
     options.retransmit = Retransmit::Every(Duration::from_millis(100));
     options.linger = deadline(Duration::from_secs(10));
