@@ -74,6 +74,20 @@ fn the_demo_serves_both_families_on_loopback() -> Result<()> {
 }
 
 #[test]
+fn the_demo_cleans_up_and_exits_if_its_output_is_closed() -> Result<()> {
+    let (program, folder, (_, writer)) = (binary()?, tempfile::tempdir()?, std::io::pipe()?);
+    let mut child = process::spawn(Path::new("env"), |command| {
+        command.arg("PATH=/nonexistent").arg(program).arg("demo").env("TMPDIR", folder.path());
+        command.stdin(Stdio::null()).stdout(writer).stderr(Stdio::piped());
+    })?;
+    wait::until("the end of the demo", wait::TIMEOUT, || child.try_wait().ok().flatten())?;
+    let errors = std::io::read_to_string(child.stderr.take().context("no pipe")?)?;
+    ensure!(!errors.contains("panicked"), "{errors}");
+    ensure!(folder.path().read_dir()?.next().is_none(), "the demo left files behind");
+    Ok(())
+}
+
+#[test]
 #[ignore = "test-system: needs root"]
 fn the_demo_serves_both_families_behind_a_concentrator() -> Result<()> {
     let expected = [

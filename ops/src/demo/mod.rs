@@ -35,6 +35,17 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use traffic::Traffic;
 
+/// Prints a line. If the output is closed, as in `leasehold demo | head`, the demo stops its
+/// members and exits as it does after a signal.
+macro_rules! say {
+    ($($text:tt)*) => {
+        if writeln!(std::io::stdout(), $($text)*).is_err() {
+            // This fails only for an invalid signal number.
+            let _ = signal_hook::low_level::raise(signal_hook::consts::SIGTERM);
+        }
+    };
+}
+
 /// The time that all clients have to get an address.
 const ROUND_DEADLINE: Duration = Duration::from_secs(60);
 const POLL: Duration = Duration::from_millis(100);
@@ -101,22 +112,22 @@ pub(crate) struct Plan {
 /// A member does not start, or a client was not served.
 pub(crate) fn run(plan: &Plan) -> Result<()> {
     let began = Instant::now();
-    if cfg!(debug_assertions) {
-        println!("note        this is a debug build; use `make bench` to measure performance");
-    }
     let stop = watch_signals()?;
+    if cfg!(debug_assertions) {
+        say!("note        this is a debug build; use `make bench` to measure performance");
+    }
     let mut members = Members::new()?;
     let mut concentrator = match DemoConcentrator::new(members.directory()) {
         Ok(concentrator) => Some(concentrator),
         Err(error) => {
-            println!("skipped     the IP source guard demonstration: {error:#}");
+            say!("skipped     the IP source guard demonstration: {error:#}");
             None
         }
     };
     let addresses = concentrator.as_ref().map_or(SERVERS, |_| concentrator::SERVERS);
     let addresses6 = concentrator.as_ref().map(DemoConcentrator::add_ipv6).transpose();
     let servers6 = addresses6.and_then(members::free_sockets6);
-    let servers6 = servers6.inspect_err(|error| println!("skipped     IPv6: {error:#}")).ok();
+    let servers6 = servers6.inspect_err(|error| say!("skipped     IPv6: {error:#}")).ok();
     members.start(addresses, servers6)?;
     form_cluster(&mut members, &stop)?;
     let servers: Vec<SocketAddrV4> = members.servers().map(|server| server.dhcp).collect();
@@ -124,7 +135,7 @@ pub(crate) fn run(plan: &Plan) -> Result<()> {
         Some(concentrator) => {
             concentrator.servers6.extend(servers6.iter().flatten());
             concentrator.start(&servers)?;
-            println!(
+            say!(
                 "started     a relay agent with IP source guard between the clients and the \
                  servers"
             );
@@ -156,7 +167,7 @@ pub(crate) fn run(plan: &Plan) -> Result<()> {
         traffic.tick(Instant::now())?;
         std::thread::sleep(traffic::TICK);
     }
-    println!("stopping    all cluster members");
+    say!("stopping    all cluster members");
     Ok(())
 }
 
@@ -167,9 +178,9 @@ fn start_traffic(
 ) -> Result<Traffic> {
     let mut traffic = Traffic::new(servers, plan.kill_leader, Instant::now())?;
     if let Some(Err(error)) = servers6.map(|servers| traffic.add_ipv6(&servers)) {
-        println!("skipped     continuous DHCPv6 traffic: {error:#}");
+        say!("skipped     continuous DHCPv6 traffic: {error:#}");
     }
-    println!("traffic     {}", traffic.summary());
+    say!("traffic     {}", traffic.summary());
     Ok(traffic)
 }
 
@@ -196,14 +207,14 @@ fn replace_concentrator(
         concentrator.passes(host)?,
         "traffic from {host} was blocked, even though the address is leased"
     );
-    println!("allowed     traffic from {host}, which has a lease");
+    say!("allowed     traffic from {host}, which has a lease");
     let (by_hand, passes) = concentrator.passes_by_hand()?;
     ensure!(!passes, "traffic from {by_hand} was allowed, even though the address is not leased");
-    println!("blocked     traffic from {by_hand}, a manually configured address that has no lease");
+    say!("blocked     traffic from {by_hand}, a manually configured address that has no lease");
     let before = concentrator.ask(&["list", "--json"])?.lines().count();
     let routes = if concentrator.servers6.is_empty() { 0 } else { concentrator.route_count()? };
     concentrator.lose_everything()?;
-    println!("killed      the relay agent and deleted its state files and nftables rules");
+    say!("killed      the relay agent and deleted its state files and nftables rules");
     let began = Instant::now();
     concentrator.start(servers)?;
     while concentrator.ask(&["list", "--json"])?.lines().count() < before {
@@ -212,7 +223,7 @@ fn replace_concentrator(
             "the relay agent did not recover its lease table from the servers"
         );
     }
-    println!(
+    say!(
         "started     a new relay agent, which recovered {before} leases from the servers in {:.2} \
          s",
         began.elapsed().as_secs_f64()
@@ -225,7 +236,7 @@ fn replace_concentrator(
             );
         }
         let seconds = began.elapsed().as_secs_f64();
-        println!(
+        say!(
             "            the routes to {routes} delegated prefixes were restored in {seconds:.2} s"
         );
     }
@@ -233,8 +244,9 @@ fn replace_concentrator(
         concentrator.passes(host)?,
         "traffic from {host} was blocked after the relay agent restarted"
     );
-    println!("allowed     traffic from {host} again, now that its lease has been recovered");
-    print!("leasequery  for {host}\n{}", indented(&concentrator.ask(&["ask", &host.to_string()])?));
+    say!("allowed     traffic from {host} again, now that its lease has been recovered");
+    let answers = concentrator.ask(&["ask", &host.to_string()])?;
+    say!("leasequery  for {host}\n{}", indented(&answers).trim_end());
     Ok(())
 }
 
@@ -252,28 +264,28 @@ fn show_where(members: &mut Members, concentrator: Option<&DemoConcentrator>, pl
         .collect();
     if let Some(process) = alive.first() {
         let data = process.data();
-        println!("try         leasehold cluster status --data {}", data.display());
-        println!("            leasehold lease list --data {}", data.display());
+        say!("try         leasehold cluster status --data {}", data.display());
+        say!("            leasehold lease list --data {}", data.display());
         if process.dhcp6.is_some() {
-            println!("            leasehold lease list --family ipv6 --data {}", data.display());
+            say!("            leasehold lease list --family ipv6 --data {}", data.display());
         }
     }
     if let Some(concentrator) = concentrator {
         let state_dir = concentrator.state_dir();
-        println!("            leasehold-relay status --state-dir {}", state_dir.display());
+        say!("            leasehold-relay status --state-dir {}", state_dir.display());
     }
     for process in alive {
-        println!("console     http://{}/ of {}", process.admin, process.name);
-        println!("            leasehold console --data {}", process.data().display());
+        say!("console     http://{}/ of {}", process.admin, process.name);
+        say!("            leasehold console --data {}", process.data().display());
     }
     match plan.exit_after {
         Some(after) => {
-            println!(
+            say!(
                 "up          the demo is running and will stop automatically (time limit: \
                  {after:?})"
             )
         }
-        None => println!("up          the demo is running; press Ctrl-C to stop it"),
+        None => say!("up          the demo is running; press Ctrl-C to stop it"),
     }
 }
 
@@ -310,9 +322,9 @@ fn form_cluster(members: &mut Members, stop: &AtomicBool) -> Result<()> {
         apis.push(process.await_alive(stop)?);
         match process.role {
             Role::Server => {
-                println!("started     {} as a DHCP server at {}", process.name, process.dhcp)
+                say!("started     {} as a DHCP server at {}", process.name, process.dhcp)
             }
-            Role::Witness => println!("started     {} as a witness", process.name),
+            Role::Witness => say!("started     {} as a witness", process.name),
         }
     }
     let peer = members.processes[0].peer.to_string();
@@ -323,14 +335,14 @@ fn form_cluster(members: &mut Members, stop: &AtomicBool) -> Result<()> {
         let join = Join { peer: peer.clone(), token };
         let _: Joined = api.post(JOIN_PATH, &join)?;
     }
-    println!(
+    say!(
         "cluster     {} was created with two servers and a witness",
         cluster.cluster.unwrap_or_default()
     );
     let has_ipv6 = members.processes[0].dhcp6.is_some();
     let also = if has_ipv6 { " and 2001:db8:77::/64" } else { "" };
     let outcome: ConfigOutcome = apis[0].put_toml(CONFIG_PATH, &network(has_ipv6))?;
-    println!("network     10.77.0.0/16{also} configured (revision {})", outcome.revision);
+    say!("network     10.77.0.0/16{also} configured (revision {})", outcome.revision);
     members.processes.iter_mut().try_for_each(|process| process.await_ready(stop))
 }
 
@@ -351,7 +363,7 @@ fn serve_clients(
         }
     })?;
     let per_second = round.served as f64 / round.took.as_secs_f64().max(1e-9);
-    println!(
+    say!(
         "{}{title:<11} {} served in {:.2} s, {per_second:.0} per second",
         if terminal { "\r" } else { "" },
         round.served,
@@ -364,9 +376,9 @@ fn serve_routers(mut routers: DemoRouters, stop: &AtomicBool) -> Result<DemoRout
     let began = Instant::now();
     routers.round(&[MessageType::SOLICIT, MessageType::REQUEST], began + ROUND_DEADLINE, stop)?;
     let (count, seconds) = (routers.leases.len(), began.elapsed().as_secs_f64());
-    println!("DHCPv6      {count} clients got an address and a prefix in {seconds:.2} s");
+    say!("DHCPv6      {count} clients got an address and a prefix in {seconds:.2} s");
     if let Some([address, prefix]) = routers.leases.first().map(Vec::as_slice) {
-        println!("            for example, one client got {} and {prefix}", address.address);
+        say!("            for example, one client got {} and {prefix}", address.address);
     }
     Ok(routers)
 }
@@ -375,13 +387,13 @@ fn renew_routers(mut routers: DemoRouters, stop: &AtomicBool) -> Result<()> {
     let before = routers.leases.clone();
     routers.round(&[MessageType::RENEW], Instant::now() + ROUND_DEADLINE, stop)?;
     ensure!(routers.leases == before, "a client got a different IPv6 address or prefix");
-    println!("            every client kept its IPv6 address and prefix");
+    say!("            every client kept its IPv6 address and prefix");
     Ok(())
 }
 
 fn report(members: &Members, round: &Round) {
     for (server, count) in members.servers().zip(&round.by_server) {
-        println!("            {count} clients were served by {}", server.name);
+        say!("            {count} clients were served by {}", server.name);
     }
 }
 
@@ -409,7 +421,7 @@ fn show_leasequery(clients: &mut DemoClients, members: &Members) -> Result<()> {
             }
             std::thread::sleep(POLL);
         };
-        println!(
+        say!(
             "leasequery  for {address} answered by {}: {}, client {}, {} s left, last seen {} s \
              ago, remote ID {}",
             server.name,
@@ -443,13 +455,13 @@ fn kill_leader(
         .find(|process| process.id == leader)
         .with_context(|| format!("member {leader} is not part of this demo"))?;
     process.kill()?;
-    println!("killed      the leader, {}, with SIGKILL", process.name);
+    say!("killed      the leader, {}, with SIGKILL", process.name);
     let round = serve_clients(clients, "renewals", Instant::now() + ROUND_DEADLINE, stop)?;
     let gap = round.first_ack.unwrap_or(round.took);
-    println!("            the first reply arrived after {:.2} s", gap.as_secs_f64());
+    say!("            the first reply arrived after {:.2} s", gap.as_secs_f64());
     ensure_served(&round, plan.clients)?;
     ensure!(round.moved == 0, "{} client(s) got a different address", round.moved);
-    println!("            every client kept its address");
+    say!("            every client kept its address");
     Ok(())
 }
 
