@@ -48,15 +48,16 @@ impl Importer<'_> {
     ) {
         let indexes =
             BTreeMap::from_iter(subnets.iter().map(|(it, own)| (*it, HostRanges::new(own))));
-        let mut entries = Vec::new();
+        let (mut entries, mut unplaced) = (Vec::new(), BTreeSet::new());
         for host in hosts.iter_mut() {
             let index = host.subnet.and_then(|prefix| indexes.get(&prefix));
-            let (own, exceptions) = self.resolve_tags(host, private, index, subnets);
+            let (own, exceptions) = self.resolve_tags(host, private, index, subnets, &mut unplaced);
             for (prefix, own) in exceptions {
                 entries.push((Host { subnet: Some(prefix), ..host.clone() }, own));
             }
             self.settle_host(host, own);
         }
+        self.report_unplaced(&unplaced, subnets);
         // The added entries come last, so that they use only the classes that are left.
         let mut taken = BTreeSet::new();
         for host in hosts.iter().filter(|_| !entries.is_empty()) {
@@ -90,6 +91,7 @@ impl Importer<'_> {
         private: &BTreeSet<String>,
         ranges: Option<&HostRanges<'_>>,
         subnets: &Subnets<'_>,
+        unplaced: &mut BTreeSet<String>,
     ) -> (Parameters, Exceptions) {
         if host.classes.is_disjoint(private) {
             return Default::default();
@@ -103,16 +105,18 @@ impl Importer<'_> {
             Some((ranges, address)) => {
                 (self.of_host_tags(&ranges.of(*address), had, &host.place), Vec::new())
             }
-            None => self.in_any_range(host, had, subnets),
+            None => self.in_any_range(host, had, subnets, unplaced),
         }
     }
 
-    /// Returns the settings of a host without an address.
+    /// Returns the settings of a host without an address. If they cannot be determined for each
+    /// link, adds its private tags to `unplaced`.
     fn in_any_range(
         &mut self,
         host: &Host,
         had: [&[&str]; 2],
         subnets: &Subnets<'_>,
+        unplaced: &mut BTreeSet<String>,
     ) -> (Parameters, Exceptions) {
         if let Some(mut links) = self.on_each_link(host, had, subnets) {
             let count = |own: &&Parameters| links.iter().filter(|it| it.1 == **own).count();
@@ -122,12 +126,27 @@ impl Importer<'_> {
             return (usual, links);
         }
         let advice = "This host has no address, so it now gets the same options on every link. \
-            Its options were evaluated as if no range or interface tag were set: lines that need \
-            such a tag were dropped, and lines that exclude one always apply. If there are such \
-            lines and the host stays on one link, give it an address and import again. If its \
-            options differ only between links, add one entry for each `subnet` to hosts.jsonl.";
+            Its options were evaluated as if no range or interface tag were set. Check them in \
+            hosts.jsonl.";
         self.report.changed(&host.place, &format!("host {}", host.name), advice);
+        let [shared, all] = had;
+        unplaced.extend(all.iter().filter(|tag| !shared.contains(tag)).map(|tag| tag.to_string()));
         (self.of_host_tags(&[], had, &host.place), Vec::new())
+    }
+
+    /// Reports each line that combines one of these host tags with a tag of a range or interface.
+    fn report_unplaced(&mut self, unplaced: &BTreeSet<String>, subnets: &Subnets<'_>) {
+        let of_links = self.tags.with_derived(self.link_tags(subnets.values().flatten().copied()));
+        let advice = "This line depends on both a host without an address and a range or \
+            interface. For that host, the line was dropped if it requires the range or interface \
+            tag, and always applies if it excludes the tag. If the host stays on one link, give it \
+            an address and import again. If its options differ only between links, add one entry \
+            for each `subnet` to hosts.jsonl.";
+        for (place, filter) in self.options.filters() {
+            if filter.mentions(unplaced) && filter.mentions(&of_links) {
+                self.report.missing(place, &format!("tag:{}", filter.0.join(",tag:")), advice);
+            }
+        }
     }
 
     /// Returns `None` if the settings differ within a link, or the ranges are too many to compare.

@@ -304,16 +304,15 @@ impl<'s> Importer<'s> {
     }
 
     fn check_tags(&mut self) {
-        let interfaces = self.addresses.iter().filter_map(|own| own.interface.as_deref());
-        let others = self.ranges.iter().filter_map(|range| range.tag.as_deref()).chain(interfaces);
-        let options = self.options.by_code.values().flatten().map(|it| (&it.place, &it.filter));
-        let boots = self.options.boots.iter().map(|(place, filter, _)| (place, filter));
+        let others = self.link_tags(self.ranges.iter());
         let ignored = self.ignored.iter().map(|(place, filter)| (place, filter));
-        self.tags.check(
-            options.chain(boots).chain(ignored),
-            &others.map(str::to_owned).collect(),
-            &mut self.report,
-        );
+        self.tags.check(self.options.filters().chain(ignored), &others, &mut self.report);
+    }
+
+    /// Returns the tags of these ranges and of all interfaces.
+    fn link_tags<'r>(&self, ranges: impl Iterator<Item = &'r Range>) -> BTreeSet<String> {
+        let interfaces = self.addresses.iter().filter_map(|own| own.interface.clone());
+        ranges.filter_map(|range| range.tag.clone()).chain(interfaces).collect()
     }
 
     /// Makes the classes of `dhcp-ignore`. It does not see the tags of ranges.

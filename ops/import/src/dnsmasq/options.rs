@@ -171,6 +171,12 @@ impl OptionLines {
         Ok(())
     }
 
+    /// Returns the filter of each option and boot file, with its line.
+    pub(super) fn filters(&self) -> impl Iterator<Item = (&FileLine, &Filter)> {
+        let options = self.by_code.values().flatten().map(|it| (&it.place, &it.filter));
+        options.chain(self.boots.iter().map(|(place, filter, _)| (place, filter)))
+    }
+
     /// Reports the forced lines of options that also have others.
     pub(super) fn report_forcing(&self, report: &mut ImportReport) {
         for (code, lines) in &self.by_code {

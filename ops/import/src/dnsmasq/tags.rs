@@ -32,6 +32,11 @@ impl Filter {
         self.0.iter().map(|tag| split(tag).0)
     }
 
+    /// True if it requires or excludes one of these tags.
+    pub(super) fn mentions(&self, tags: &BTreeSet<String>) -> bool {
+        self.names().any(|name| matching(tags, name).next().is_some())
+    }
+
     /// Returns the tags without which no client passes.
     pub(super) fn required(&self) -> impl Iterator<Item = &str> {
         self.0.iter().map(String::as_str).filter(|tag| split(tag).1 && !tag.ends_with('*'))
@@ -101,6 +106,16 @@ impl Tags {
     pub(super) fn set_by_lines(&self) -> impl Iterator<Item = &str> {
         let of_rules = self.rules.iter().flat_map(|(_, set, _)| set);
         self.classes.keys().chain(of_rules).map(String::as_str).chain(BUILT_IN)
+    }
+
+    /// Adds the tags that `tag-if` derives from these.
+    pub(super) fn with_derived(&self, mut tags: BTreeSet<String>) -> BTreeSet<String> {
+        for (_, set, filter) in &self.rules {
+            if filter.mentions(&tags) {
+                tags.extend(set.iter().cloned());
+            }
+        }
+        tags
     }
 
     pub(super) fn rule_filters(&self) -> impl Iterator<Item = &Filter> + Clone {

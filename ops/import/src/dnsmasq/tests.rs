@@ -240,6 +240,31 @@ fn a_host_without_an_address_keeps_options_that_depend_on_its_range() {
 }
 
 #[test]
+fn options_that_a_host_without_an_address_loses_are_reported_as_missing() {
+    let lines = [
+        ("dhcp-option=tag:own1,tag:far,42,10.0.0.1", Some(Missing)),
+        ("dhcp-option=tag:own2,tag:!far,42,10.0.0.2", Some(Missing)),
+        ("dhcp-boot=tag:own3,tag:fa*,image", Some(Missing)),
+        ("dhcp-option=tag:own4,tag:derived,42,10.0.0.4", Some(Missing)),
+        ("dhcp-option=tag:own5,42,10.0.0.5", None),
+        ("dhcp-option=tag:fixed,tag:far,42,10.0.0.6", None),
+        ("tag-if=set:derived,tag:far", None),
+        ("dhcp-host=id:fixed,set:fixed,10.0.20.6", None),
+        ("dhcp-range=set:far,10.0.20.100,10.0.20.199,255.255.255.0", None),
+    ];
+    let hosts = (0..12).map(|n| format!("dhcp-host=id:c{n},set:own{n}\n"));
+    let common = String::from_iter(lines.iter().map(|it| format!("{}\n", it.0)).chain(hosts));
+    let range = |n| format!("dhcp-range=10.0.{n}.200,10.0.{n}.209,255.255.255.0\n");
+    for ranges in [range(20), (30..50).map(range).collect()] {
+        let files = Texts::new([("dnsmasq.conf", &format!("{common}{ranges}")[..])]);
+        let import = import(files, &["lan=10.0.20.1/24"], &[]).expect("the file is valid");
+        for (number, (line, weight)) in (1..).zip(&lines[..6]) {
+            assert_eq!(weight_at(&import, &format!("dnsmasq.conf:{number}")), *weight, "{line}");
+        }
+    }
+}
+
+#[test]
 fn the_last_domain_for_an_address_counts() {
     let ranges =
         [1, 2, 3].map(|n| format!("dhcp-range=10.0.{n}.0,static,255.255.255.0\n")).concat();
