@@ -25,12 +25,9 @@ pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
         let pools = evidence.pools.iter().filter(|it| it.size != 1 || refuses);
         all.extend(pools.filter_map(|it| pool(it, evidence)).take(POOLS_MAX));
     }
-    if !evidence
-        .cluster
-        .waits
-        .iter()
-        .any(|wait| matches!(wait.kind, WaitKind::UnseenLeases | WaitKind::UnseenLeases6))
-    {
+    let is_unseen = |it: &Wait| matches!(it.kind, WaitKind::UnseenLeases | WaitKind::UnseenLeases6);
+    let has_unseen_leases = evidence.cluster.waits.iter().any(is_unseen);
+    if !has_unseen_leases {
         let pools = evidence.pools6.iter().filter(|it| it.size != 1 || refuses6);
         all.extend(pools.filter_map(pool6).take(POOLS_MAX).map(of_ipv6));
     }
@@ -38,7 +35,15 @@ pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
     all.extend(
         unserved(findings().flat_map(|it| &it.unserved6), "an IPv6 lease", "duid").map(of_ipv6),
     );
-    let lacks_addresses = !all.is_empty();
+    // Clients that were refused during a hold-down remain listed until they try again.
+    let is_retrying =
+        |it: &ServiceProblem| !has_unseen_leases && it.reason.as_deref() == Some("unseen_promises");
+    for problem in all.iter_mut().filter(|it| is_retrying(it)) {
+        problem.advice = "No action is needed. The addresses are no longer withheld, and the \
+                          clients have not tried again yet."
+            .to_owned();
+    }
+    let lacks_addresses = !all.iter().all(is_retrying);
     all.splice(..0, evidence.cluster.waits.iter().filter_map(|it| wait(it, lacks_addresses)));
     for (member, findings) in &evidence.findings {
         let name = evidence.name_of(*member);

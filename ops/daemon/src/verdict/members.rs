@@ -6,7 +6,7 @@ use ops_api::cluster::{Member, MemberMode, MemberRole};
 use ops_api::verdict::Severity::{Critical, Notice, Warning};
 use ops_api::verdict::{ProblemKind, ServiceProblem};
 use ops_config::value::display_duration;
-use replication_member::Sign;
+use replication_member::{Sign, SilentReason};
 
 /// Clocks that differ by more are a problem, in seconds.
 const SKEW_SECONDS_MAX: f64 = 5.0;
@@ -212,6 +212,17 @@ fn stand_ins(evidence: &Evidence) -> String {
 
 fn contact(member: &Member, evidence: &Evidence) -> Option<ServiceProblem> {
     let (name, me) = (&member.name, evidence.name_of(evidence.cluster.member));
+    if !member.contact
+        && evidence.cluster.reason.as_deref() == Some(SilentReason::Replaced.as_str())
+    {
+        return Some(problem(
+            ProblemKind::NoContact,
+            Warning,
+            format!("The state of {name} is unknown"),
+            format!("{me} was replaced, so it no longer receives reports from the other members."),
+            "Run `leasehold status` on a current member of the cluster.",
+        ));
+    }
     if !member.contact {
         let since = member.heard_seconds_ago.map(|ago| format!(" for {}", display_duration(ago)));
         let detail = match member.role {

@@ -118,6 +118,13 @@ fn a_server_without_a_vote_or_without_its_address_gets_specific_advice() {
 }
 
 #[test]
+fn a_replaced_member_does_not_call_its_former_partner_unreachable() {
+    let replaced = json!({ "mode": "silent", "reason": "replaced" });
+    let evidence = pair(&replaced, [replaced.clone(), json!({ "contact": false, "mode": null })]);
+    assert_eq!(said(&evidence)[2..], ["warning: The state of m2 is unknown"]);
+}
+
+#[test]
 fn a_certificate_that_systemd_has_copied_needs_a_restart() {
     for (file, verb) in [("/etc/leasehold/tls/admin.pem", "restart"), ("/srv/admin.pem", "reload")]
     {
@@ -173,6 +180,25 @@ fn after_a_restore_the_one_problem_is_the_wait() {
         (verdict.all_served, only.until, &only.advice[..]),
         (false, Some(NOW + 9), "If s, run `c`.")
     );
+}
+
+#[test]
+fn resume_is_advised_only_while_the_hold_down_lasts() {
+    let advises_resume = |kind: &str| {
+        let wait = json!({
+            "kind": kind, "scope": "", "until": NOW + 9, "command": "cluster resume", "statement": "",
+        });
+        let mut evidence = pair(&json!({ "waits": [wait] }), [json!({}), json!({})]);
+        let reason = "unseen_promises".to_owned();
+        let client = UnservedClient { name: String::new(), reason, place: String::new() };
+        let findings = evidence.findings.entry(1).or_default();
+        (findings.unserved, findings.unserved6) = (vec![client.clone()], vec![client]);
+        let verdict = judge(&evidence);
+        assert!(!verdict.all_served);
+        Vec::from_iter(verdict.items.iter().map(|it| it.advice.contains("cluster resume")))
+    };
+    assert_eq!(advises_resume("unseen_leases"), [true; 3]);
+    assert_eq!(advises_resume("lost_server"), [false; 3]);
 }
 
 #[test]

@@ -59,7 +59,8 @@ pub(super) fn run(arguments: &RejoinArguments) -> Result<()> {
         bail!(
             "nothing was changed, because member {member} (mode: {}) still considers itself part \
              of the cluster. Restore its connection to the other members first; `leasehold \
-             cluster status` lists the members",
+             cluster status` lists the members. If the cluster was restored from a backup, first \
+             run `leasehold cluster resume` on the restored server",
             before.mode
         );
     }
