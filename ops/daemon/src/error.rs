@@ -234,6 +234,9 @@ pub enum ServeError {
     /// Replication does not start or stopped.
     #[error("replication failed")]
     Replication(#[from] ReplicationError),
+    /// A backup cannot be restored, or a store cannot be migrated.
+    #[error("nothing was restored")]
+    Restore(#[source] ReplicationError),
     /// The recorder of metrics or the writer of events was installed before.
     #[error("{what} has already been initialized in this process")]
     InstalledTwice {

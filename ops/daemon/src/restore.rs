@@ -154,7 +154,7 @@ fn create(
     };
     let restored = fill(directory.path(), &restoration);
     drop(directory);
-    let restored = restored.inspect_err(|_| {
+    let restored = restored.map_err(ServeError::Restore).inspect_err(|_| {
         // The next attempt deletes it anyway.
         let _ = fs::remove_dir_all(&parts);
     })?;

@@ -168,9 +168,7 @@ fn restore_backup(file: &Path, arguments: &RestoreArguments) -> Result<()> {
     let restored = loop {
         // Only the restored ledger shows the other ids in the backup.
         match restore::restore(&config, &backup, statements) {
-            Err(ServeError::Replication(ReplicationError::MemberIdUsed { member }))
-                if is_chosen =>
-            {
+            Err(ServeError::Restore(ReplicationError::MemberIdUsed { member })) if is_chosen => {
                 config = config.with_id(MemberId(member.0 + ID_GAP));
             }
             restored => break restored?,
