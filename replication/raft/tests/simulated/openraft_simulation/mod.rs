@@ -105,7 +105,7 @@ fn report(seed: u64, oracle: &Oracle, why: &str) -> String {
     let tail = trace[trace.len().saturating_sub(TAIL_LEN)..].join("\n");
     format!(
         "seed {seed} fails: {why}\n{tail}\nreplay: SIMULATE_FIRST={seed} SIMULATE_SEEDS=1 SIMULATE_TRACE=1 cargo test \
-         -p replication-raft --test simulated -- openraft_simulation::chance --nocapture\nkeep: echo {seed} >> replication/raft/tests/simulated/openraft_simulation/seeds.txt"
+         -p replication-raft --test simulated -- promises_hold_under --nocapture\nkeep: echo {seed} >> replication/raft/tests/simulated/openraft_simulation/seeds.txt"
     )
 }
 
