@@ -10,7 +10,7 @@ use axum::response::IntoResponse;
 use ops_api::openapi::OPENAPI_PATH;
 use ops_api::problem::ProblemDocument;
 use ops_api::tokens::Permission;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 use utoipa::openapi::path::{OperationBuilder, Parameter, ParameterBuilder, ParameterIn};
 use utoipa::openapi::request_body::RequestBodyBuilder;
 use utoipa::openapi::schema::{ArrayBuilder, ObjectBuilder, Schema, Type};
@@ -67,9 +67,12 @@ pub(super) const CHANGE: &[u16] = &[409, 503];
 /// The refusals of a change of the members.
 pub(super) const MEMBERSHIP: &[u16] = &[409, 421, 503];
 
-/// The text that `/openapi.json` sends.
+/// The text that `/openapi.json` sends. The first request generates it, so that it does not delay
+/// every start.
 #[derive(Clone)]
-pub(super) struct Description(pub(super) Arc<str>);
+pub(super) struct Description(pub(super) Arc<LazyLock<String>>);
+
+type Schemas = Vec<(String, RefOr<Schema>)>;
 
 /// The description of one method of a path.
 pub(super) struct Operation {
@@ -78,8 +81,8 @@ pub(super) struct Operation {
     /// Its handler reads the query of the URL.
     pub(super) has_query: bool,
     builder: OperationBuilder,
-    /// The types that it uses.
-    schemas: Vec<(String, RefOr<Schema>)>,
+    /// Each adds the schemas of one type that it uses. The router does not need them.
+    schemas: Vec<fn(&mut Schemas)>,
 }
 
 impl Operation {
@@ -230,8 +233,10 @@ impl Operation {
     }
 
     fn schema<T: ToSchema>(&mut self) -> Ref {
-        T::schemas(&mut self.schemas);
-        self.schemas.push((T::name().into_owned(), T::schema()));
+        self.schemas.push(|all| {
+            T::schemas(all);
+            all.push((T::name().into_owned(), T::schema()));
+        });
         Ref::from_schema_name(T::name())
     }
 
@@ -295,7 +300,7 @@ pub(super) fn document(routes: Vec<Route>) -> OpenApi {
             operation.builder = operation.builder.security(requirement).description(Some(role));
         }
         operation = operation.refuses(&[429]);
-        schemas.append(&mut operation.schemas);
+        operation.schemas.iter().for_each(|add| add(&mut schemas));
         let id = operation.id();
         let noun = operation.path.split('/').nth(2).filter(|noun| !noun.starts_with('{'));
         let noun = noun.unwrap_or("member");

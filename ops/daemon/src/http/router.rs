@@ -12,7 +12,7 @@ use axum::extract::{DefaultBodyLimit, Request};
 use axum::middleware::{from_fn_with_state, map_request, map_request_with_state};
 use axum::{Extension, Router};
 use ops_api::tokens::Permission;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, LazyLock, Mutex};
 use utoipa::openapi::HttpMethod;
 
 /// The longest body in bytes, unless the route sets another limit.
@@ -25,7 +25,7 @@ pub(super) fn routes() -> Vec<Route> {
 
 /// Returns the router. It checks the permission of a call first.
 pub(crate) fn router(api: Api) -> Router {
-    let description = openapi::Description(openapi::text(routes()).into());
+    let description = openapi::Description(Arc::new(LazyLock::new(|| openapi::text(routes()))));
     let refusals = Arc::new(Mutex::new(RefusedCalls::default()));
     let mut router = Router::new();
     for route in old_names::add_to(routes(), &api) {
