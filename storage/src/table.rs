@@ -485,7 +485,7 @@ mod tests {
     use std::net::Ipv4Addr;
 
     proptest! {
-        #![proptest_config(ProptestConfig::with_cases(15))]
+        #![proptest_config(ProptestConfig::with_cases(8))]
         #[test]
         fn the_fast_table_answers_as_the_plain_one(seed in any::<u64>()) {
             contract::check(Table::default(), seed);

@@ -232,7 +232,7 @@ const VARIANTS: [&str; 4] = ["hosts", "packets", "ipv6", "churn"];
 
 /// The sizes for `make test`. `make simulate` starts with the same seeds, and goes much further.
 const STEPS: u64 = 1_000_000;
-const STORY_SEEDS: u64 = 10;
+const STORY_SEEDS: u64 = 5;
 
 fn number(name: &str, default: u64) -> u64 {
     std::env::var(name).ok().and_then(|text| text.parse().ok()).unwrap_or(default)

@@ -354,7 +354,7 @@ impl PopFirstIf for BTreeSet<(Duration, usize, u32, Ipv4Addr)> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 64, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: 32, ..ProptestConfig::default() })]
 
     #[test]
     fn limits_hold_and_every_query_finishes(

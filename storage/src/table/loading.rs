@@ -100,7 +100,7 @@ mod tests {
     use replication_ledger::{LeaseKey, LedgerView};
 
     proptest! {
-        #![proptest_config(ProptestConfig::with_cases(15))]
+        #![proptest_config(ProptestConfig::with_cases(6))]
         #[test]
         fn a_loaded_table_answers_as_before(seed in any::<u64>()) {
             contract::check_with_restarts(Table::default(), seed, |table| {

@@ -52,6 +52,8 @@ use std::time::Instant;
 const FAULTS_LEN: u64 = 14;
 /// Number of seeds, unless `SIMULATE_SEEDS` is set.
 const SEEDS_LEN: u64 = 8;
+/// Number of the newest lines of `seeds.txt` that `make test` replays. `make simulate` replays all.
+const RECENT_SEEDS_LEN: usize = 2;
 /// Lines of a failure's trace that are printed.
 const TAIL_LEN: usize = 60;
 
@@ -145,7 +147,10 @@ fn promises_hold_under_whatever_chance_brings() {
 #[test]
 fn seeds_that_once_failed_hold() {
     let lines = include_str!("seeds.txt").lines().filter(|line| !line.starts_with('#'));
-    run_all(lines.map(|line| line.parse().expect("a line of seeds.txt is a seed")));
+    let count = std::env::var_os("LEASEHOLD_LONG").map_or(RECENT_SEEDS_LEN, |_| usize::MAX);
+    run_all(
+        lines.rev().take(count).map(|line| line.parse().expect("a line of seeds.txt is a seed")),
+    );
 }
 
 #[test]
