@@ -88,7 +88,7 @@ const UPGRADE: Part = Part {
     ..LONG_AS_ROOT
 };
 
-/// Cluster tests wait most of the time.
+/// Tests that start servers wait most of the time.
 const TWO_PER_CORE: &str = "--test-threads ${RUST_TEST_THREADS:-$((2 * $(nproc)))}";
 const ONE_BY_ONE: &str = "--test-threads 1 --show-output";
 const MEASURE: &str = "export LEASEHOLD_DEADLINES=1";
@@ -139,14 +139,14 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "conformance",
         about: "one server on loopback, by RFC section",
-        steps: &[Rust(Suite("conformance"), "")],
+        steps: &[Rust(Suite("conformance"), TWO_PER_CORE)],
         ..QUICK
     },
     Part {
         name: "unit",
         about: "the tests of each crate and of the build scripts; generated pages and links",
         steps: &[
-            Rust(Remaining, ""),
+            Rust(Remaining, TWO_PER_CORE),
             Script("doc", "storage/bin/cargo test --locked --workspace --doc"),
             Script("install-toolchain", "tests/install-toolchain-test.sh"),
             Script("with-rocksdb", "tests/with-rocksdb-test.sh"),
