@@ -22,6 +22,9 @@ use crate::random::Random;
 const SCAN_NS: u64 = 5_000_000;
 /// The same with `--joined`, because scanning a full table is expensive.
 const JOINED_SCAN_NS: u64 = 50_000_000;
+/// Limits the reading before a scan to four replies for each exchange of the largest table. Each
+/// DHCPNAK causes a new request, so the socket may never be empty.
+const CATCH_UP_BATCHES: usize = 4 * u16::MAX as usize / BATCH;
 
 const SERVER_PORT: u16 = 67;
 
@@ -474,7 +477,11 @@ impl<'a> Engine<'a> {
     fn overdue(&mut self, now: u64) {
         // Retransmitting a full table causes more replies than one turn of the loop reads. Without
         // this, replies would wait in the socket for seconds and be recorded with the wrong time.
-        while self.options.retransmit != Retransmit::Never && self.receive() >= BATCH {}
+        for _ in 0..CATCH_UP_BATCHES {
+            if self.options.retransmit == Retransmit::Never || self.receive() < BATCH {
+                break;
+            }
+        }
         for index in self.table.places() {
             let exchange = self.table[index];
             if exchange.step == ExchangeStep::Free || exchange.deadline_ns > now {
