@@ -11,7 +11,6 @@ use tests::load::{Ack, Background, LoadOptions, Retransmit, read_acks, service_g
 use tests::tier::{deadline, is_long};
 use tests::wait;
 
-const KILLS: usize = 20;
 /// The number of DHCPACKs that must follow each kill. They show that the cluster serves again.
 const ACKS_BETWEEN: u64 = 200;
 /// The last DHCPACK of a killed member may be recorded so long before or after the time of the
@@ -20,6 +19,10 @@ const KILL_SEEN: Duration = Duration::from_millis(300);
 /// The longest permitted median of the times without a DHCPACK after a kill, for clients that
 /// retransmit every 100 ms.
 const MEDIAN_GAP_MAX: Duration = Duration::from_secs(1);
+
+fn kill_count() -> u64 {
+    if is_long() { 20 } else { 8 }
+}
 
 fn wall_us() -> u64 {
     SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_micros() as u64)
@@ -37,7 +40,7 @@ fn wait_for_acks(path: &Path, more: u64) -> Result<()> {
 // proves [AV-Q1]
 #[test]
 #[ignore = "test-system/load: generates load"]
-fn no_acked_binding_is_lost_when_the_leader_is_killed_twenty_times() -> Result<()> {
+fn no_acked_binding_is_lost_when_the_leader_is_killed_repeatedly() -> Result<()> {
     let mut cluster = Cluster::start(2, true)?;
     let acks_path = cluster.folder().join("acks");
     let mut options = LoadOptions::new(cluster.servers(), cluster.relay_address(1));
@@ -52,7 +55,7 @@ fn no_acked_binding_is_lost_when_the_leader_is_killed_twenty_times() -> Result<(
     wait_for_acks(&acks_path, ACKS_BETWEEN)?;
 
     let mut kills = Vec::new();
-    for _ in 0..KILLS {
+    for _ in 0..kill_count() {
         let leader = cluster.leader()?;
         let at = wall_us();
         cluster.members[leader].kill()?;
@@ -86,7 +89,7 @@ fn assert_nothing_lost(cluster: &Cluster, acks: &[Ack]) -> Result<()> {
         checked.violations.len(),
         shown.join("\n")
     );
-    ensure!(checked.promises as u64 >= KILLS as u64 * ACKS_BETWEEN / 2, "{checked:?}");
+    ensure!(checked.promises as u64 >= kill_count() * ACKS_BETWEEN / 2, "{checked:?}");
     Ok(())
 }
 
@@ -97,7 +100,7 @@ fn assert_service_went_on(acks: &[Ack], kills: &[u64]) -> Result<()> {
         .collect::<Result<_>>()?;
     gaps.sort_unstable();
     let median = gaps[gaps.len() / 2];
-    println!("service gaps of {KILLS} kills: median {median:?}, all {gaps:?}");
+    println!("service gaps of {} kills: median {median:?}, all {gaps:?}", kills.len());
     ensure!(median < deadline(MEDIAN_GAP_MAX), "the median service gap is {median:?}: {gaps:?}");
     Ok(())
 }
