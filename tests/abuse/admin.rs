@@ -15,7 +15,7 @@ use tests::stream::{Connection, Framing};
 use tests::task::Task;
 use tests::wait::{self, TIMEOUT};
 
-use crate::{Victim, victim};
+use crate::{Scale, Victim, victim};
 
 /// The number of silent connections. It is higher than the number of descriptors that the server
 /// has.
@@ -158,6 +158,10 @@ fn a_body_that_never_ends_is_given_up() -> Result<()> {
             )?;
             stream.set_nonblocking(true)?;
             kept.push(stream);
+        }
+        // The warm-up does not need to wait for the server's timeout.
+        if scale == Scale::Small {
+            return Ok(());
         }
         wait::until("end of all bodies", TIMEOUT, || {
             kept.retain_mut(|stream| !is_closed(stream) && stream.write_all(b"#").is_ok());
