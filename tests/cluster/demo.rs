@@ -57,7 +57,11 @@ fn demo_shows(environment: &[&str], exit_after: Option<&str>, expected: &[&str])
     ]) {
         ensure!(said.contains(words), "{words:?} is not in:\n{said}");
     }
-    ensure!(said.contains("this is a debug build") == cfg!(debug_assertions), "{said}");
+    // `LEASEHOLD_BIN` may name a program that was built with another profile than this test.
+    let test = std::env::current_exe()?;
+    if binary()?.canonicalize()?.parent() == test.ancestors().nth(2) {
+        ensure!(said.contains("this is a debug build") == cfg!(debug_assertions), "{said}");
+    }
     traffic
 }
 
