@@ -17,15 +17,14 @@ as_root=()
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 packages=$work/packages
-status=0
 
 # check NAME COMMAND...: a suite that skips something is not reported as passed.
 check() {
-  local start=$SECONDS
-  if ! "${@:2}" 2>&1 | tee "$work/output"; then
+  local start=$SECONDS output=$work/output.$BASHPID
+  if ! "${@:2}" 2>&1 | tee "$output"; then
     echo "FAIL  $1"
-    status=1
-  elif ! grep -q ^SKIPPED "$work/output"; then
+    touch "$work/failed"
+  elif ! grep -q ^SKIPPED "$output"; then
     echo "ok    $1 ($((SECONDS - start)) s)"
   fi
 }
@@ -39,6 +38,15 @@ else
 fi
 check "installation in containers" "${as_root[@]}" tests/packages/suite.sh "$packages"
 check "the Compose file and the playbook" "${as_root[@]}" tests/packages/examples.sh "$packages"
-check "the commands of the manual" "${as_root[@]}" tests/packages/pages.sh "$packages"
+# The last two suites overlap, except in the long tier, whose checks in QEMU need an idle machine.
+(
+  # A background job would otherwise ignore Ctrl-C.
+  trap - INT
+  check "the commands of the manual" "${as_root[@]}" tests/packages/pages.sh "$packages"
+) >"$work/manual.log" &
+manual=$!
+[ -z "${LEASEHOLD_LONG:-}" ] || wait "$manual"
 check "Debian's kernel in QEMU" "${as_root[@]}" tests/machines/run.sh "$packages" "$LOAD_BIN" "${@:2}"
-exit $status
+wait "$manual"
+cat "$work/manual.log"
+[ ! -e "$work/failed" ]
