@@ -111,6 +111,8 @@ fn a_cluster_that_is_gone_comes_back_from_a_backup_and_gives_nothing_away() -> R
     let (_, body) = cluster.members[2].get("/v1/cluster")?;
     let status: serde_json::Value = serde_json::from_str(&body)?;
     ensure!(status["free_addresses"] == 0, "what was the others' is waited for: {body}");
+    let shown = String::from_utf8(cluster.members[2].command(&["status"])?.stdout)?;
+    ensure!(shown.starts_with("DHCP service has not resumed yet"), "{shown}");
     let removed = status["removed"].as_array().context("removed members")?;
     ensure!(removed.len() == 2, "{body}");
     // Other members can join the restored cluster.

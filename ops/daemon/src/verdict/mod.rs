@@ -14,6 +14,7 @@ use findings::Findings;
 use ops_api::cluster::{Cluster, Member, MemberMode, MemberRole};
 use ops_api::console::PoolTrend;
 use ops_api::verdict::{ProblemKind, ServiceProblem, Severity, Verdict};
+use ops_api::waits::WaitKind;
 use replication_ledger::KerberosFault;
 use std::collections::BTreeMap;
 
@@ -35,6 +36,8 @@ pub(crate) struct Evidence {
     pub(crate) bootstrap: Option<String>,
     /// The failures of Kerberos authentication, each with its principal.
     pub(crate) kerberos: Vec<(String, KerberosFault)>,
+    /// True if leases from before the last recovery are not renewed during its hold-down.
+    pub(crate) refuses_known_leases: bool,
     /// The time of day, in seconds since 1970.
     pub(crate) now: u64,
 }
@@ -49,6 +52,11 @@ impl Evidence {
     fn lacks_data(&self) -> bool {
         let cluster = &self.cluster;
         cluster.rebuilding || cluster.cluster.is_some() && cluster.members.is_empty()
+    }
+
+    /// True while a hold-down of this kind blocks renewals as well as new leases.
+    fn is_suspended_by(&self, kind: WaitKind) -> bool {
+        self.refuses_known_leases && self.cluster.waits.iter().any(|wait| wait.kind == kind)
     }
 
     fn servers(&self) -> impl Iterator<Item = &Member> {
@@ -96,6 +104,12 @@ pub(crate) fn judge(evidence: &Evidence) -> Verdict {
         }
         [] => (false, "No reachable server is serving clients".to_owned()),
         _ if has(ProblemKind::SecondCluster) => (false, "A second cluster is running".to_owned()),
+        _ if evidence.is_suspended_by(WaitKind::UnseenLeases) => {
+            (false, "DHCP service has not resumed yet".to_owned())
+        }
+        _ if evidence.is_suspended_by(WaitKind::UnseenLeases6) => {
+            (false, "DHCPv6 service has not resumed yet".to_owned())
+        }
         _ if lacks_family || lacking.into_iter().any(has) => {
             (false, "Some clients cannot get an address".to_owned())
         }

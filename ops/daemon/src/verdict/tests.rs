@@ -39,6 +39,7 @@ fn pair(cluster: &Value, [first, second]: [Value; 2]) -> Evidence {
         relays: Vec::new(),
         bootstrap: None,
         kerberos: Vec::new(),
+        refuses_known_leases: false,
         now: NOW,
     }
 }
@@ -180,6 +181,21 @@ fn after_a_restore_the_one_problem_is_the_wait() {
         (verdict.all_served, only.until, &only.advice[..]),
         (false, Some(NOW + 9), "If s, run `c`.")
     );
+}
+
+#[test]
+fn the_headline_names_the_service_that_a_restore_suspends() {
+    let headline = |kinds: &[&str], refuses_known_leases| {
+        let wait = |kind| json!({ "kind": kind, "scope": "", "command": "", "statement": "" });
+        let waits = Vec::from_iter(kinds.iter().map(wait));
+        let restored = pair(&json!({ "waits": waits }), [json!({}), json!({})]);
+        judge(&Evidence { refuses_known_leases, ..restored }).headline
+    };
+    let both = ["unseen_leases", "unseen_leases6"];
+    assert_eq!(headline(&both, true), "DHCP service has not resumed yet");
+    assert_eq!(headline(&both[1..], true), "DHCPv6 service has not resumed yet");
+    assert_eq!(headline(&[], true), "All clients are served");
+    assert_eq!(headline(&both, false), "Some clients may be unable to get an address");
 }
 
 #[test]

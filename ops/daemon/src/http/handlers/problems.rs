@@ -91,6 +91,7 @@ pub(super) async fn assess(api: &Api, findings: &ServerFindings) -> Overview {
     let checked = redundancy::check::judge(&cluster, &reports);
     let (relays, now) = (reports.gaps, api.now().seconds());
     let bootstrap = api.bootstrap.as_ref().and_then(|bootstrap| bootstrap.waits_for());
+    let recovery = api.backend.read(|view| view.globals().assertion?.lossy);
     let verdict = Verdict {
         redundant: Some(checked.redundant),
         redundancy: Some(checked.headline.clone()),
@@ -102,6 +103,7 @@ pub(super) async fn assess(api: &Api, findings: &ServerFindings) -> Overview {
             relays,
             bootstrap,
             kerberos: api.backend.read(|view| kerberos::faults(view.globals())),
+            refuses_known_leases: recovery.is_some_and(|it| it.authority_over),
             now,
         })
     };
