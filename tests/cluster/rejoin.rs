@@ -98,7 +98,7 @@ fn a_member_that_was_declared_down_rejoins_with_its_leases() -> Result<()> {
     done(&rejoin(&cluster, "", &[])?, &["nothing to do"])?;
     others(&mut cluster, stop)?;
     let address = lease_in_journal(&cluster, 1)?;
-    refused(&rejoin(&cluster, "", &[])?, &["isolated", "nothing was changed"])?;
+    refused(&rejoin(&cluster, "", &[])?, &["isolated", "nothing was changed", "cluster resume"])?;
     cluster.members[1].kill()?;
     others(&mut cluster, MemberProcess::start)?;
     let token = replace_second(&cluster)?;
