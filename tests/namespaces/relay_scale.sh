@@ -76,7 +76,7 @@ add_lines $((TENTH + 1)) "$ALL"
 measure "$ALL"
 check "active leasequery was used" test "$(grep -c changes_not_followed "$STATE/relay.log")" = 0
 # Linear growth is a factor of 10. The margin of cpu_ms is for timing noise.
-# cpu_ms leaves out start_kernel_ms, which is quadratic in Linux: see docs/develop/performance.md.
+# cpu_ms leaves out start_kernel_ms, which is quadratic in Linux: see docs/develop/benchmarks.md.
 for bound in descriptors:10 heap_kib:10 idle_memory_kib:10 cpu_ms:14; do
   figure=${bound%:*} factor=${bound#*:}
   check "$figure grows by a factor of at most $factor" test "${cost[$figure,$ALL]}" -le $((factor * ${cost[$figure,$TENTH]}))
