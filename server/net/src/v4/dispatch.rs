@@ -278,7 +278,7 @@ fn process<P: LeaseBackend>(
     let intent = match decided {
         Intent::Probe(probe) if datagram.passes >= PROBES_PER_MESSAGE_MAX => {
             // The next message of the client starts with new probes.
-            offers.settle(probe.address);
+            offers.withdraw(probe.address);
             Intent::Drop(DropReason::AddressesInUse)
         }
         Intent::Probe(probe) if !service.prober.add(probe, datagram, received_on.socket_id) => {

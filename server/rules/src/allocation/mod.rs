@@ -12,6 +12,7 @@ pub(crate) mod quarantine;
 pub(crate) mod quota;
 pub(crate) mod starved;
 pub(crate) mod transfer;
+mod uncommitted;
 
 #[cfg(test)]
 mod tests;

@@ -14,6 +14,7 @@
 //!   most [`OFFERS_PER_CIRCUIT_MAX`] offers, and beyond that its own oldest offer is dropped.
 
 use crate::allocation::doubts::Doubts;
+use crate::allocation::uncommitted::Uncommitted;
 use crate::limits::{OFFER_SECONDS, OFFERS_MAX, OFFERS_PER_CIRCUIT_MAX};
 use crate::sightings::Sightings;
 use crate::v6::{Infrastructure, Reconfigures};
@@ -22,8 +23,8 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, VecDeque};
 use std::net::Ipv4Addr;
 
-/// The time after which a proposal to disown a range is either in the ledger or given up.
-const LEAVING_SECONDS: u32 = 3;
+/// The time after which a proposal is either in the ledger or given up.
+const PROPOSAL_SECONDS: u32 = 3;
 
 /// The duration and the number of offers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,6 +55,8 @@ pub struct Offers {
     ending: VecDeque<(Timestamp, VpnAddress)>,
     /// The circuits that have offers.
     by_circuit: BTreeMap<CircuitKey, CircuitOffers>,
+    /// The accepted offers that were dropped before their outcome was known.
+    uncommitted: Uncommitted,
     /// Ranges that this member will disown, and the time until which none of their addresses is
     /// offered.
     leaving: Vec<(VpnRange, Timestamp)>,
@@ -87,6 +90,8 @@ struct Offer {
     /// The offer after this one on its circuit.
     newer: Option<VpnAddress>,
     probe: ProbeState,
+    /// If its lease has been proposed, the time by which that is committed or given up.
+    accepted_until: Option<Timestamp>,
 }
 
 /// The offers of one circuit. They are linked to each other, so a circuit needs no allocation.
@@ -197,7 +202,7 @@ impl Offers {
     /// accept an offer that is no longer valid.
     pub fn let_go(&mut self, range: VpnRange, now: Timestamp) -> Vec<VpnAddress> {
         self.leaving.retain(|(_, until)| *until > now);
-        self.leaving.push((range, now.plus_seconds(LEAVING_SECONDS)));
+        self.leaving.push((range, now.plus_seconds(PROPOSAL_SECONDS)));
         self.offered_in(range, now).collect()
     }
 
@@ -237,17 +242,30 @@ impl Offers {
         self.declined.get((address, client)).is_some_and(|until| now < until)
     }
 
-    /// Returns the offers on this circuit with their clients. An accepted offer is among them until
-    /// its promise is committed.
-    pub(crate) fn on_circuit(
+    /// Returns the addresses that are offered or being committed on this circuit, with their clients.
+    pub(crate) fn pending_on(
         &self,
         circuit: CircuitKey,
+        now: Timestamp,
     ) -> impl Iterator<Item = (VpnAddress, &ClientKey)> {
+        let counts = move |it: &Offer| it.until > now || it.accepted_until > Some(now);
+        let offered = self.on_circuit(circuit).take(OFFERS_PER_CIRCUIT_MAX);
+        let offered = offered.filter(move |(_, offer)| counts(offer));
+        let is_offered_again = move |address: &VpnAddress| {
+            self.by_address.get(address).is_some_and(|it| it.circuit == circuit && counts(it))
+        };
+        let dropped = self.uncommitted.on_circuit(circuit, now);
+        let dropped = dropped.filter(move |(address, _)| !is_offered_again(address));
+        offered.map(|(address, offer)| (address, &offer.client)).chain(dropped)
+    }
+
+    /// Returns the offers on this circuit, oldest first.
+    fn on_circuit(&self, circuit: CircuitKey) -> impl Iterator<Item = (VpnAddress, &Offer)> {
         let mut next = self.by_circuit.get(&circuit).and_then(|offers| offers.oldest);
         std::iter::from_fn(move || {
             let (address, offer) = self.by_address.get_key_value(&next?)?;
             next = offer.newer;
-            Some((*address, &offer.client))
+            Some((*address, offer))
         })
     }
 
@@ -280,7 +298,7 @@ impl Offers {
         if let Some(held) = self.address_of(address.vpn, client)
             && held != address
         {
-            self.settle(held);
+            self.withdraw(held);
         }
         while self.by_address.len() >= self.limits.offers_len_max.max(1)
             && !self.by_address.contains_key(&address)
@@ -296,7 +314,7 @@ impl Offers {
             Some(offer) if offer.client == *client && until < offer.until.plus_seconds(1) => return,
             Some(offer) if offer.client == *client => offer.until = until,
             _ => {
-                self.settle(address);
+                self.withdraw(address);
                 self.add(address, client, circuit, until);
             }
         }
@@ -320,16 +338,38 @@ impl Offers {
         }
     }
 
-    /// Drops the client's offer, because it accepted another server's offer, or its lease is
-    /// committed.
-    pub fn release(&mut self, vpn: VpnNumber, client: &ClientKey) {
-        if let Some(address) = self.address_of(vpn, client) {
-            self.settle(address);
+    /// Records that the lease of an offered address is being proposed.
+    // [O-08] It counts for its circuit until the outcome is known, even if the offer is dropped.
+    pub(crate) fn accept(&mut self, address: VpnAddress, now: Timestamp) {
+        if let Some(offer) = self.by_address.get_mut(&address) {
+            offer.accepted_until = Some(now.plus_seconds(PROPOSAL_SECONDS));
         }
     }
 
-    /// Does the same as [`Offers::release`] by address, because only that is known after a commit.
+    /// Drops the client's offer, because it accepted another server's offer, or gave up its lease.
+    pub fn release(&mut self, vpn: VpnNumber, client: &ClientKey) {
+        if let Some(address) = self.address_of(vpn, client) {
+            self.withdraw(address);
+        }
+    }
+
+    /// Drops an offer whose lease may still be on its way into the ledger.
+    pub fn withdraw(&mut self, address: VpnAddress) {
+        if let Some(Offer { client, circuit, accepted_until: Some(until), .. }) =
+            self.by_address.get(&address)
+        {
+            self.uncommitted.insert(address, client.clone(), *circuit, *until);
+        }
+        self.remove(address);
+    }
+
+    /// Drops the offer of an address, because the outcome of its proposal is known.
     pub fn settle(&mut self, address: VpnAddress) {
+        self.uncommitted.remove(address);
+        self.remove(address);
+    }
+
+    fn remove(&mut self, address: VpnAddress) {
         let Some(offer) = self.by_address.remove(&address) else { return };
         self.by_client.remove(&(address.vpn, offer.client));
         let Entry::Occupied(mut entry) = self.by_circuit.entry(offer.circuit) else { return };
@@ -364,14 +404,21 @@ impl Offers {
             None => offers.oldest = Some(address),
         }
         offers.len += 1;
-        let probe = ProbeState::NotMade;
-        let offer = Offer { client: client.clone(), until, circuit, older, newer: None, probe };
+        let offer = Offer {
+            client: client.clone(),
+            until,
+            circuit,
+            older,
+            newer: None,
+            probe: ProbeState::NotMade,
+            accepted_until: None,
+        };
         self.by_address.insert(address, offer);
         self.by_client.insert((address.vpn, client.clone()), address);
         if offers.len > circuit.offers_max
             && let Some(oldest) = offers.oldest
         {
-            self.settle(oldest);
+            self.withdraw(oldest);
         }
     }
 
@@ -384,6 +431,7 @@ impl Offers {
             self.ending.pop_front();
             self.drop_if(address, until);
         }
+        self.uncommitted.expire(now);
     }
 
     /// Returns the position of the allocator in the pool that starts at `first`.
@@ -397,7 +445,7 @@ impl Offers {
 
     fn drop_if(&mut self, address: VpnAddress, until: Timestamp) {
         if self.by_address.get(&address).is_some_and(|offer| offer.until == until) {
-            self.settle(address);
+            self.withdraw(address);
         }
     }
 }

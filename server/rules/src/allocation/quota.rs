@@ -116,15 +116,14 @@ impl<'q, V: LedgerView> Quota<'q, '_, V> {
         is_reached(max, count, || own.count())
     }
 
-    /// Returns the number of free leases that are offered to other clients of a line.
+    /// Returns the number of free leases that other clients of a line are offered or about to get.
     pub(crate) fn offered_on(&self, circuit: CircuitKey, offers: &Offers) -> usize {
         let DecisionContext { view, now, .. } = *self.context;
         let is_pending = |(key, client): &(VpnAddress, &ClientKey)| {
             *client != self.client
-                && offers.is_offered(*key, now)
                 && view.binding(*key).is_none_or(|it| it.state != BindingState::Active)
         };
-        offers.on_circuit(circuit).take(OFFERS_PER_CIRCUIT_MAX).filter(is_pending).count()
+        offers.pending_on(circuit, now).filter(is_pending).take(OFFERS_PER_CIRCUIT_MAX).count()
     }
 
     /// True if a line has no room. `own` counts the client's part of the `leased` ones.

@@ -252,6 +252,48 @@ fn a_circuit_has_no_more_addresses_than_it_may() {
     check([b"\x01\x01a", b"\x01\x01a", b"\x01\x01a\x02\x01m"], None);
 }
 
+// proves [O-08]
+#[test]
+fn a_lease_that_is_being_committed_counts_for_its_circuit_without_its_offer() {
+    const HOLDERS: u8 = crate::limits::OFFERS_PER_CIRCUIT_MAX as u8;
+    const PENDING: u8 = HOLDERS + 1;
+    fn on_line(ask: Ask) -> Ask {
+        ask.relay(b"\x01\x01a")
+    }
+    let displace: fn(&mut Fixture) = |fixture| {
+        for number in 1..=HOLDERS {
+            assert_eq!(fate(fixture, on_line(Ask::discover(number))), Ok(Offer));
+        }
+    };
+    let choose_another_server: fn(&mut Fixture) = |fixture| {
+        fixture.see(&on_line(Ask::selecting(PENDING, ip("192.0.2.77"), ip("10.0.0.99"))));
+    };
+    let expire: fn(&mut Fixture) = |fixture| fixture.pass(2);
+    for drop_offer in [displace, choose_another_server, expire] {
+        let mut settings = settings();
+        settings.subnets[0].pools = vec![range("10.0.0.10", "10.0.0.199")];
+        settings.subnets[0].clients.addresses_per_circuit_id_max = Some(PENDING.into());
+        let mut fixture = Fixture::with_settings(settings);
+        let request = |fixture: &mut Fixture, number| {
+            let offer = fixture.serve(&on_line(Ask::discover(number))).expect("an offer");
+            on_line(Ask::selecting(number, OUR_ID, offer.header.yiaddr))
+        };
+        for number in 1..=HOLDERS {
+            let request = request(&mut fixture, number);
+            assert_eq!(fate(&mut fixture, request), Ok(Ack));
+        }
+        let last = request(&mut fixture, PENDING);
+        fixture.pass(9);
+        assert!(matches!(fixture.see(&last), Seen::Promised { .. }));
+        drop_offer(&mut fixture);
+        let next = || on_line(Ask::discover(PENDING + 1));
+        assert_eq!(fate(&mut fixture, next()), Err(DropReason::CircuitIdLimit));
+        // The commit never happens.
+        fixture.pass(3);
+        assert_eq!(fate(&mut fixture, next()), Ok(Offer));
+    }
+}
+
 #[test]
 fn a_class_has_no_more_addresses_than_it_may_as_a_whole() {
     let mut settings = with_phones();

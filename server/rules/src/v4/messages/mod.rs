@@ -51,6 +51,9 @@ pub fn decide<'m, V: LedgerView>(
         }
         _ => decide_for_client(parsed, message_type, arrival, context, offers),
     });
+    if let Ok(Intent::Promise { pending, .. }) = &intent {
+        offers.accept(pending.address, context.now);
+    }
     intent.unwrap_or_else(Intent::Drop)
 }
 

@@ -52,7 +52,11 @@ pub fn decide<'m, V: LedgerView>(
     context: &DecisionContext<'m, V>,
     offers: &mut Offers,
 ) -> Intent<'m> {
-    decide_for_client(parsed, context, offers).unwrap_or_else(Intent::Drop)
+    let intent = decide_for_client(parsed, context, offers).unwrap_or_else(Intent::Drop);
+    if let Intent::Promise { reply, .. } = &intent {
+        reply.plan.grants().for_each(|grant| offers.accept(grant.choice.key, context.now));
+    }
+    intent
 }
 
 fn decide_for_client<'m, V: LedgerView>(

@@ -84,7 +84,7 @@ pub(super) fn release<'m, V: LedgerView>(
 /// Returns the command that releases a lease.
 pub(super) fn releasing(binding: &Binding, offers: &mut Offers) -> Command {
     let Binding { address, ref client, changed_index, .. } = *binding;
-    offers.settle(address);
+    offers.withdraw(address);
     Command::Release { address, client: client.clone(), base_index: changed_index }
 }
 

@@ -108,6 +108,22 @@ fn prefixes_of_any_length_and_offers_count_for_a_line() {
     fixture.obtain(&router(5).behind("a"));
 }
 
+// proves [O-08]
+#[test]
+fn an_address_that_is_being_committed_counts_for_its_line_without_its_offer() {
+    const HOLDERS: u16 = crate::limits::OFFERS_PER_CIRCUIT_MAX as u16;
+    let mut fixture = with_rules(|it| it.addresses_per_line_max = Some(u32::from(HOLDERS) + 1));
+    let on_line = |number| Ask::solicit(number).only(NA).behind("a");
+    (1..=HOLDERS).for_each(|number| drop(fixture.obtain(&on_line(number))));
+    let offered = fixture.reply(&on_line(100)).leases();
+    let pending = fixture.see(&on_line(100).then(Type::REQUEST, &offered).encode());
+    // These offers displace the one that was accepted.
+    (1..=HOLDERS).for_each(|number| drop(fixture.reply(&on_line(number))));
+    assert_eq!(fixture.reply(&on_line(101)).summary.reason, "line_limit");
+    let reply = fixture.finish(pending.expect("a decision")).expect("a reply");
+    assert_eq!(reply.leases(), offered);
+}
+
 #[test]
 fn an_interface_id_is_a_line_only_for_a_configured_limit() {
     let on_port = |number| router(number).relayed_with(18, b"port");
