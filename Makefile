@@ -25,7 +25,7 @@ TEST_PROFILE ?=
 LONG_PARTS := simulate mutations endurance soak imports alerts fuzz schemathesis
 
 .PHONY: help toolchain compilers build demo package test test-system test-long $(LONG_PARTS)
-.PHONY: upgrade machines audit bench console docs pictures lint fix shell
+.PHONY: upgrade machines audit bench console docs pictures lint lint-clippy lint-others fix shell
 
 help:
 	@echo "make demo         build, then run two servers, a witness and clients (DEMO_OPTIONS=...)"
@@ -102,10 +102,17 @@ audit: toolchain
 bench: toolchain
 	BASELINE='$(BASELINE)' tests/bench/run.sh $(BENCH_OPTIONS)
 
+# The other linters use one core at most, so they run beside clippy. With `make -j`, cargo would
+# look for make's job server.
 lint: compilers
-	cargo fmt --all --check
+	@echo lint-clippy lint-others | xargs -n 1 -P 2 $(MAKE) --no-print-directory --old-file=compilers
+
+lint-clippy: compilers
 	$(CARGO) clippy --locked --workspace --all-targets -- -D warnings
 	$(CARGO) clippy --locked --workspace --test '*' -- -D warnings
+
+lint-others: compilers
+	cargo fmt --all --check
 	@tests/install-cargo-deny.sh
 	cargo deny check licenses bans sources
 	tests/lint/run.sh
