@@ -7,6 +7,7 @@ mod parts;
 mod report;
 mod rust_suites;
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Instant;
@@ -44,8 +45,9 @@ fn main() -> Result<ExitCode> {
 
     let mut jobs = Vec::new();
     let mut suites = Suites::default();
+    let groups = BTreeSet::from_iter(parts.iter().flat_map(|part| part.packages).copied());
+    machine.install(&Vec::from_iter(groups))?;
     for part in parts {
-        machine.install(part.packages)?;
         jobs.extend(plan(part, profile.as_deref().unwrap_or(part.profile), &mut suites)?);
     }
     let start = Instant::now();
