@@ -126,7 +126,8 @@ fn a_restore_chooses_an_id_or_takes_one_that_member_toml_lacks() -> Result<()> {
         write_id(member, line)?;
         let config = member.config_path().display().to_string();
         let restore = ["cluster", "restore", &file, "--config", &config, "--yes"];
-        refused(&member.command(&[&restore[..], &["--id", "1"]].concat())?, &["ID 1 has already"])?;
+        let used = member.command(&[&restore[..], &["--id", "1"]].concat())?;
+        refused(&used, &["nothing was restored", "ID 1 has already"])?;
         member.succeed(&[&restore[..], more].concat())?;
         member.start()?;
         assert_eq!(status(member)?["member"], expected);
