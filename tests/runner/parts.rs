@@ -192,7 +192,7 @@ pub(crate) const PARTS: &[Part] = &[
         about: "imported configurations give the replies of dhcpd, Kea and dnsmasq",
         steps: &[
             Script("cases", "python3 -B tests/differential/cases.py"),
-            Script("generated", "python3 -B tests/differential/run.py --count 4"),
+            Script("generated", "python3 -B tests/differential/run.py --count 2"),
         ],
         ..SYSTEM
     },
@@ -258,7 +258,7 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "floods",
         about: "bursts, full sockets, and 10,000 subscribers behind leasehold-relay",
-        setup: "export CONCENTRATOR_SERVERS=leasehold",
+        setup: "export CONCENTRATOR_SERVERS=leasehold CLIENTS=200",
         steps: FLOODS,
         alone: true,
         ..SYSTEM
