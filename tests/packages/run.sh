@@ -37,11 +37,11 @@ else
   DEB_COMPRESSION=zstd ops/deploy/package.sh "$programs" "$packages"
 fi
 check "installation in containers" "${as_root[@]}" tests/packages/suite.sh "$packages"
-check "the Compose file and the playbook" "${as_root[@]}" tests/packages/examples.sh "$packages"
-# The last two suites overlap, except in the long tier, whose checks in QEMU need an idle machine.
+# These suites overlap with QEMU, except in the long tier, whose checks there need an idle machine.
 (
   # A background job would otherwise ignore Ctrl-C.
   trap - INT
+  check "the Compose file and the playbook" "${as_root[@]}" tests/packages/examples.sh "$packages"
   check "the commands of the manual" "${as_root[@]}" tests/packages/pages.sh "$packages"
 ) >"$work/manual.log" &
 manual=$!
