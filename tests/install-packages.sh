@@ -22,7 +22,7 @@ set -euo pipefail
 
 BUILD=(build-essential pkg-config clang libclang-dev curl ca-certificates tzdata)
 PEERS=(iproute2 nftables ethtool procps socat jq iputils-ping iputils-arping tcpdump tshark isc-dhcp-relay isc-dhcp-client udhcpc
-  dhcpcd-base systemd systemd-container debootstrap skopeo podman openssl expect isc-dhcp-server kea-dhcp4-server kea-admin kea-common kea-doc knot knot-dnsutils age
+  dhcpcd-base systemd systemd-container mmdebstrap skopeo podman openssl expect isc-dhcp-server kea-dhcp4-server kea-admin kea-common kea-doc knot knot-dnsutils age
   dnsmasq-base python3 lintian e2fsprogs rpm kea-dhcp6-server wide-dhcpv6-client dibbler-client ansible-core)
 KEA_API=(iproute2 python3-venv kea-dhcp4-server kea-dhcp6-server kea-ctrl-agent)
 CONSOLE=(chromium chromium-driver python3-selenium python3-pytest fonts-open-sans ieee-data)

@@ -9,7 +9,7 @@ TOOLS=iproute2,nftables,udhcpc,iputils-ping,tcpdump,curl,jq,openssl,rpm,qemu-sys
 skip() { echo "SKIPPED machines: $1" >&2; exit 0; }
 [ "$(id -u)" = 0 ] || skip "needs root"
 [ "$(uname -m)" = x86_64 ] || skip "needs x86_64"
-for program in systemd-nspawn debootstrap mke2fs; do
+for program in systemd-nspawn mmdebstrap mke2fs; do
   command -v $program >/dev/null || skip "needs $program"
 done
 work=$(mktemp -d)
@@ -21,13 +21,14 @@ machine=$cache/$(echo "$GUEST,$TOOLS" | cat - "$here/checks.service" | sha256sum
 if [ ! -e "$machine/disk" ]; then
   rm -rf "$cache"
   # Packing all drivers into the initramfs would take minutes, and unpacking them most of the boot.
-  mkdir -p "$machine"/tree/{etc/initramfs-tools/conf.d,usr/share/initramfs-tools/modules.d}
-  echo MODULES=list >"$machine/tree/etc/initramfs-tools/conf.d/small"
+  mkdir -p "$machine" "$work"/files/{etc/initramfs-tools/conf.d,usr/share/initramfs-tools/modules.d}
+  echo MODULES=list >"$work/files/etc/initramfs-tools/conf.d/small"
   printf '%s\n' virtio_pci virtio_blk crc32c_generic ext4 \
-    >"$machine/tree/usr/share/initramfs-tools/modules.d/small"
-  debootstrap --variant=minbase --include="$GUEST,$TOOLS" bookworm "$machine/tree" \
-    >"$work/debootstrap.out" || { tail "$work/debootstrap.out" >&2; exit 1; }
-  rm "$machine"/tree/var/cache/apt/archives/*.deb
+    >"$work/files/usr/share/initramfs-tools/modules.d/small"
+  mmdebstrap --variant=minbase --include="$GUEST,$TOOLS" --skip=cleanup/apt/lists \
+    --setup-hook="sync-in '$work/files' /" \
+    bookworm "$machine/tree" http://deb.debian.org/debian \
+    >"$work/mmdebstrap.out" 2>&1 || { tail "$work/mmdebstrap.out" >&2; exit 1; }
   echo debian >"$machine/tree/etc/hostname"
   cp "$here/checks.service" "$machine/tree/etc/systemd/system"
   mke2fs -q -t ext4 -d "$machine/tree" "$machine/disk.new" 4G >/dev/null

@@ -1,7 +1,7 @@
 # machines.sh: clean Debian machines with systemd, in containers on one link. Other scripts source it.
 #
 # The caller sets `packages`, the folder with our Debian packages, and `suite`, its name in messages.
-# Environment: DEBIAN_TREE, a folder for the clean tree, made with debootstrap if it is not there (needs
+# Environment: DEBIAN_TREE, a folder for the clean tree, made with mmdebstrap if it is not there (needs
 # Debian's mirror); default: debian/ in the cache folder of Leasehold. KEEP=1 keeps the work folder.
 trap 'line="$LINENO ${BASH_LINENO[*]}"' ERR
 
@@ -11,7 +11,7 @@ work=$(mktemp -d)
 
 skip() { echo "SKIPPED $suite: $1" >&2; exit 0; }
 [ "$(id -u)" = 0 ] || skip "needs root"
-for program in systemd-nspawn debootstrap ip nsenter skopeo podman udhcpc openssl expect; do
+for program in systemd-nspawn mmdebstrap ip nsenter skopeo podman udhcpc openssl expect; do
   command -v $program >/dev/null || skip "needs $program"
 done
 ip netns add "$lab" 2>/dev/null || skip "there are no network namespaces here"
@@ -49,11 +49,12 @@ step="make the clean tree"
 # Beside Debian's smallest system, the machines have what our pages and Ansible use.
 if [ ! -e "$tree/usr/bin/python3" ]; then
   rm -rf "$tree.new"
+  mkdir -p "$tree.new"
   # The programs need the libraries of the release on which they were built.
   release=$(. /etc/os-release && echo "${VERSION_CODENAME:-}")
-  debootstrap --variant=minbase \
+  mmdebstrap --variant=minbase --skip=cleanup/apt/lists \
     --include=systemd,systemd-sysv,dbus,iproute2,libstdc++6,curl,openssl,jq,iputils-arping,isc-dhcp-server,python3-apt \
-    "$release" "$tree.new" >"$work/debootstrap.out"
+    "$release" "$tree.new" http://deb.debian.org/debian >"$work/mmdebstrap.out" 2>&1
   # It has the name of this machine. Each container has its own.
   rm "$tree.new/etc/hostname"
   rm -rf "$tree"
