@@ -55,7 +55,7 @@ pub struct Offers {
     ending: VecDeque<(Timestamp, VpnAddress)>,
     /// The circuits that have offers.
     by_circuit: BTreeMap<CircuitKey, CircuitOffers>,
-    /// The accepted offers that were dropped before their outcome was known.
+    /// The proposed leases that have no offer, until their outcome is known.
     uncommitted: Uncommitted,
     /// Ranges that this member will disown, and the time until which none of their addresses is
     /// offered.
@@ -344,6 +344,24 @@ impl Offers {
         if let Some(offer) = self.by_address.get_mut(&address) {
             offer.accepted_until = Some(now.plus_seconds(PROPOSAL_SECONDS));
         }
+    }
+
+    /// Does the same for an address that the client requests although it was offered another one.
+    pub(crate) fn accept_unoffered(
+        &mut self,
+        address: VpnAddress,
+        client: &ClientKey,
+        circuit: CircuitKey,
+        now: Timestamp,
+    ) {
+        let until = now.plus_seconds(PROPOSAL_SECONDS);
+        self.uncommitted.insert(address, client.clone(), circuit, until);
+    }
+
+    /// True if a lease of this address may be on its way into the ledger.
+    pub(crate) fn is_accepted(&self, address: VpnAddress, now: Timestamp) -> bool {
+        self.by_address.get(&address).is_some_and(|offer| offer.accepted_until > Some(now))
+            || self.uncommitted.contains(address, now)
     }
 
     /// Drops the client's offer, because it accepted another server's offer, or gave up its lease.

@@ -117,10 +117,18 @@ impl<'q, V: LedgerView> Quota<'q, '_, V> {
     }
 
     /// Returns the number of free leases that other clients of a line are offered or about to get.
-    pub(crate) fn offered_on(&self, circuit: CircuitKey, offers: &Offers) -> usize {
+    /// If `wanted` is given, it adds those at other addresses that this client is about to get.
+    pub(crate) fn offered_on(
+        &self,
+        circuit: CircuitKey,
+        wanted: Option<VpnAddress>,
+        offers: &Offers,
+    ) -> usize {
         let DecisionContext { view, now, .. } = *self.context;
+        let is_additional =
+            |key| wanted.is_some_and(|it| it != key) && offers.is_accepted(key, now);
         let is_pending = |(key, client): &(VpnAddress, &ClientKey)| {
-            *client != self.client
+            (*client != self.client || is_additional(*key))
                 && view.binding(*key).is_none_or(|it| it.state != BindingState::Active)
         };
         offers.pending_on(circuit, now).filter(is_pending).take(OFFERS_PER_CIRCUIT_MAX).count()

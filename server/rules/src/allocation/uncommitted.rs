@@ -1,4 +1,4 @@
-//! New leases that are still being committed, but whose offers have been dropped.
+//! New leases that are still being committed, but have no offer.
 //!
 //! Until the ledger has a lease, its offer counts towards the limit of its circuit. A sender can
 //! make the server drop that offer, for example by naming another server in a second request. The
@@ -42,6 +42,10 @@ impl Uncommitted {
         if let Some(lease) = self.by_address.remove(&address) {
             self.by_circuit.remove(&(lease.circuit, address));
         }
+    }
+
+    pub(super) fn contains(&self, address: VpnAddress, now: Timestamp) -> bool {
+        self.by_address.get(&address).is_some_and(|lease| lease.until > now)
     }
 
     /// Deletes the leases whose outcome never arrived. It scans them at most once per second.

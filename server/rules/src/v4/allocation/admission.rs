@@ -51,7 +51,7 @@ pub(crate) fn within_limit<V: LedgerView>(
     }
     match choice.reservation {
         Some(_) => Ok(()),
-        None => check_mac_and_line(choice.subnet, request, relay, context, offers),
+        None => check_mac_and_line(choice, request, relay, context, offers),
     }
 }
 
@@ -88,7 +88,7 @@ pub(super) fn is_class_full<V: LedgerView>(
 }
 
 pub(super) fn check_mac_and_line<V: LedgerView>(
-    subnet: &Subnet,
+    &Choice { address, subnet, .. }: &Choice<'_>,
     request: &Request<'_>,
     relay: &RelayOptions<'_>,
     context: &DecisionContext<'_, V>,
@@ -126,7 +126,7 @@ pub(super) fn check_mac_and_line<V: LedgerView>(
         _ => return Ok(()),
     };
     let line = Line::new(request.message.header.giaddr, relay.remote_id, relay.circuit_id);
-    let offered = quota.offered_on(circuit(subnet, request, relay, context), offers);
+    let offered = quota.offered_on(circuit(subnet, request, relay, context), Some(address), offers);
     match quota.is_line_full(limit, leased(line), offered, || own(line)) {
         true => Err(DropReason::CircuitIdLimit),
         false => Ok(()),

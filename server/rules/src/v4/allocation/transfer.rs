@@ -53,8 +53,9 @@ impl<'a> Transfer<'a> {
                 it.choice.reservation.is_none() && it.earlier.state == BindingState::Active
             })
             .min_by_key(|it| (it.earlier.cltt, it.earlier.address))?;
-        let Choice { address, subnet, .. } = oldest.choice;
-        admission::check_mac_and_line(subnet, request, &request.relay, context, offers).err()?;
+        let address = oldest.choice.address;
+        admission::check_mac_and_line(&oldest.choice, request, &request.relay, context, offers)
+            .err()?;
         is_available(address, &request.client, context, offers).then_some(oldest)
     }
 

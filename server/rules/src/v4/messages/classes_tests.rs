@@ -294,6 +294,31 @@ fn a_lease_that_is_being_committed_counts_for_its_circuit_without_its_offer() {
     }
 }
 
+// proves [O-08]
+#[test]
+fn each_address_that_one_client_requests_at_once_counts_for_its_circuit() {
+    for (has_offer, names_another_server) in [(false, false), (true, false), (false, true)] {
+        let mut settings = settings();
+        settings.subnets[0].clients.addresses_per_circuit_id_max = Some(2);
+        let mut fixture = Fixture::with_settings(settings);
+        let on_line = |ask: Ask| ask.relay(b"\x01\x01a");
+        if has_offer {
+            assert_eq!(fate(&mut fixture, on_line(Ask::discover(1))), Ok(Offer));
+        }
+        let mut is_proposed = |address| {
+            let seen = fixture.see(&on_line(Ask::selecting(1, OUR_ID, ip(address))));
+            if names_another_server {
+                fixture.see(&on_line(Ask::selecting(1, ip("192.0.2.77"), ip("10.0.0.99"))));
+            }
+            matches!(seen, Seen::Promised { .. })
+        };
+        // The last request is a retransmission.
+        let requested = ["10.0.0.12", "10.0.0.13", "10.0.0.14", "10.0.0.12"];
+        assert_eq!(requested.map(&mut is_proposed), [true, true, false, true]);
+        assert_eq!(fate(&mut fixture, on_line(Ask::discover(2))), Err(DropReason::CircuitIdLimit));
+    }
+}
+
 #[test]
 fn a_class_has_no_more_addresses_than_it_may_as_a_whole() {
     let mut settings = with_phones();

@@ -188,10 +188,13 @@ fn select<'m, V: LedgerView>(
     if transfer.is_none() {
         admission::within_limit(&choice, request, &relay, context, offers)?;
     }
-    if !ours && offers.offered_to(vpn, &request.client, context.now).is_none() {
+    if !ours {
         // The address counts for its circuit until the promise is committed.
         let circuit = admission::circuit(subnet, request, &relay, context);
-        offers.insert(address, &request.client, circuit, context.now);
+        match offers.offered_to(vpn, &request.client, context.now) {
+            None => offers.insert(address, &request.client, circuit, context.now),
+            Some(_) => offers.accept_unoffered(address, &request.client, circuit, context.now),
+        }
     }
     let grant = Grant {
         state: RequestState::Selecting,

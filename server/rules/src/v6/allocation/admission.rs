@@ -163,6 +163,8 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         let own = || self.own_records().any(|(it, _)| is_counted(it)).into();
         // The offer to the other half of a split IA has the same client key.
         let of_other_half = if self.ia.half.is_some() { quota.uncommitted } else { 0 };
-        quota.is_line_full(limit, leased, quota.offered_on(circuit, offers) + of_other_half, own)
+        // The ledger refuses a second new lease for one IA, so the client's own offers do not count.
+        let offered = quota.offered_on(circuit, None, offers);
+        quota.is_line_full(limit, leased, offered + of_other_half, own)
     }
 }
