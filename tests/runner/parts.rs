@@ -109,12 +109,10 @@ const CLIENTS: &[Step] = &[
     Script("access", "tests/namespaces/access.sh"),
     Script("guard", "tests/namespaces/guard.sh"),
 ];
-const FLOODS: &[Step] = &[
-    Script("relayed", "tests/namespaces/relayed.sh"),
-    Script("irregular", "tests/namespaces/irregular.sh"),
-    Script("full-socket", "tests/namespaces/full_socket.sh"),
-    Script("concentrator", "tests/namespaces/concentrator.sh"),
-];
+const RELAYED: Step = Script("relayed", "tests/namespaces/relayed.sh");
+const IRREGULAR: Step = Script("irregular", "tests/namespaces/irregular.sh");
+const FULL_SOCKET: Step = Script("full-socket", "tests/namespaces/full_socket.sh");
+const CONCENTRATOR: Step = Script("concentrator", "tests/namespaces/concentrator.sh");
 
 /// Parts start in this order, so the longest of those that share the machine come first.
 pub(crate) const PARTS: &[Part] = &[
@@ -257,16 +255,20 @@ pub(crate) const PARTS: &[Part] = &[
     },
     Part {
         name: "floods",
-        about: "bursts, full sockets, and 10,000 subscribers behind leasehold-relay",
-        setup: "export CONCENTRATOR_SERVERS=leasehold CLIENTS=200",
-        steps: FLOODS,
+        about: "bursts, irregular messages and full sockets",
+        setup: "export CLIENTS=200",
+        steps: &[RELAYED, IRREGULAR, FULL_SOCKET],
         alone: true,
         ..SYSTEM
     },
     Part {
         name: "availability",
         about: "members are killed, hung, cut off and damaged under load",
-        steps: &[Rust(Suite("availability"), "killed power hung 'cut off' damaged")],
+        steps: &[Rust(
+            Suite("availability"),
+            "'cut off' 'without power' 'pair: a member is killed' 'servers: a member is killed' \
+             'pair: a member is hung' 'pair: the power fails' 'pair: files are damaged'",
+        )],
         alone: true,
         ..SYSTEM
     },
@@ -339,9 +341,9 @@ pub(crate) const PARTS: &[Part] = &[
     },
     Part {
         name: "floods",
-        about: "the same part of test-system, with its time limits, and with dhcpd and Kea",
+        about: "the same part of test-system with its time limits, and 10,000 guarded subscribers",
         setup: MEASURE,
-        steps: FLOODS,
+        steps: &[RELAYED, IRREGULAR, FULL_SOCKET, CONCENTRATOR],
         ..LONG_AS_ROOT
     },
     Part {
