@@ -103,7 +103,9 @@ impl Called {
         let tls = tokio::sync::watch::channel(None).1;
         let router = router(api.clone()).nest("/kea", kea::router(&api));
         member.runtime.spawn(serve(socket, tls, 1, router, std::future::pending()));
-        let agent = ureq::Agent::config_builder().http_status_as_error(false).build().into();
+        // The server may close a connection after it refuses a request whose body it has not read.
+        let agent = ureq::Agent::config_builder().max_idle_connections(0);
+        let agent = agent.http_status_as_error(false).build().into();
         Called { member, base, agent, secret, tokens, _running }
     }
 
