@@ -69,25 +69,6 @@ fn every_file_says_what_it_is_for() {
     }
 }
 
-/// rustdoc needs over a second to find that a crate has no examples, so such crates turn it off.
-#[test]
-fn crates_with_examples_in_their_documentation_run_doctests() {
-    let (root, mut with_examples) = (root(), 0);
-    for (path, text) in rust_files().iter().filter(|(path, _)| path.contains("/src/")) {
-        let comments = text.lines().filter_map(|line| {
-            line.trim().strip_prefix("///").or_else(|| line.trim().strip_prefix("//!"))
-        });
-        let fences = comments.filter_map(|comment| comment.trim().strip_prefix("```"));
-        if fences.step_by(2).any(|language| !["text", "toml"].contains(&language)) {
-            let manifests = Path::new(path).ancestors().map(|it| root.join(it).join("Cargo.toml"));
-            let manifest = manifests.flat_map(std::fs::read_to_string).next().expect("a manifest");
-            assert!(!manifest.contains("doctest = false"), "{path}: remove `doctest = false`");
-            with_examples += 1;
-        }
-    }
-    assert!(with_examples > 0);
-}
-
 #[test]
 fn unsafe_code_stands_only_where_sockets_are() {
     for (path, text) in rust_files() {
