@@ -2,7 +2,7 @@
 #
 # Before: SUITE, LAB; later `server`, which takes what servers/*.sh take, and `before`, by place the address
 # that a client had. It gives what checks.sh gives, and: prepare_lab, inside, example, capture, sees, readable,
-# start_relay, start_client, events, address_of, release, released; mine (processes to end), pid (by
+# start_relay, start_client, events, address_of, release, check_release; mine (processes to end), pid (by
 # place), STATE (the servers' folder).
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154 # $0 is the inner shell's; who sources it uses the rest.
 # shellcheck source=checks.sh
@@ -159,5 +159,20 @@ release() { # PLACE PROGRAM
     networkd) kill -TERM "${pid[$1]}" ;;
   esac
 }
-# released PLACE: the address that its client had, before[PLACE], is no active lease
-released() { ! server leases server1 | grep -qF "${before[$1]} "; }
+is_between_renewals() { # PLACE
+  awk -v now="$EPOCHREALTIME" -v most=$((LEASE / 4)) '{ age = now - $1 }
+    END { exit !(age > 1 && age < most) }' "$WORK/$1.events"
+}
+is_inactive() { # ADDRESS
+  local leases
+  leases=$(server leases server1) && ! grep -qF "$1 " <<<"$leases"
+}
+# check_release PLACE PROGRAM: the client releases its address, before[PLACE], and the lease ends
+check_release() {
+  # A release is sent only once, and a renewal that is still in progress would override it.
+  at_most "$LEASE" is_between_renewals "$1" || true
+  release "$1" "$2"
+  # The lease has three quarters of its time left, so it cannot expire before this limit.
+  check "$2's address is no longer active after its release" \
+    at_most $((LEASE / 2)) is_inactive "${before[$1]}"
+}

@@ -238,12 +238,7 @@ check "a new client is served by $victim alone" within 30 events direct5 bound
 inside "$survivor" ip link set eth1 up
 check "$survivor serves eth1 again" within 10 serving "$survivor" 1
 
-for number in 1 2 3 4; do
-  place=direct$number client=${clients[number - 1]}
-  at_most "$LEASE" events $place renew "$(date +%s.%N)" || true
-  release $place "$client"
-  check "$client's address is no longer active after its release" at_most $((LEASE / 4)) released $place
-done
+for number in 1 2 3 4; do check_release direct$number "${clients[number - 1]}"; done
 
 # shellcheck disable=SC2086 # Several words are wanted.
 readable server1 server2 $CLIENTS client1 client2

@@ -140,10 +140,7 @@ fi
 
 for number in 1 2 3; do
   place=client$number client=${clients[number - 1]}
-  # Less than what a lease renewed in time has left: it is the release that ends it.
-  release $place "$client"
-  check "$client's address is no longer active after its release" \
-    at_most $((LEASE / 4)) released $place
+  check_release $place "$client"
   check "$client's release arrived" within 5 sees servers \
     "dhcp.option.dhcp == 7 && dhcp.ip.client == ${before[$place]}"
 done

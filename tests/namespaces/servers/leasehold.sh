@@ -144,7 +144,7 @@ is_ready() {
 }
 
 leases() {
-  admin "$1" lease list --output json | jq -r '.[] | select(.state == "active") | "\(.ip) \(.mac)"'
+  admin "$1" lease list --state active --output json | jq -r '.[] | "\(.ip) \(.mac)"'
 }
 
 leader() {
