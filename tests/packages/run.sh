@@ -36,17 +36,17 @@ else
   # The light build is large, and every container unpacks it.
   DEB_COMPRESSION=zstd ops/deploy/package.sh "$programs" "$packages"
 fi
-check "installation in containers" "${as_root[@]}" tests/packages/suite.sh "$packages"
 # These suites overlap with QEMU, except in the long tier, whose checks there need an idle machine.
 (
   # A background job would otherwise ignore Ctrl-C.
   trap - INT
+  check "installation in containers" "${as_root[@]}" tests/packages/suite.sh "$packages"
   check "the Compose file and the playbook" "${as_root[@]}" tests/packages/examples.sh "$packages"
   check "the commands of the manual" "${as_root[@]}" tests/packages/pages.sh "$packages"
-) >"$work/manual.log" &
-manual=$!
-[ -z "${LEASEHOLD_LONG:-}" ] || wait "$manual"
+) >"$work/containers.log" &
+containers=$!
+[ -z "${LEASEHOLD_LONG:-}" ] || wait "$containers"
 check "Debian's kernel in QEMU" "${as_root[@]}" tests/machines/run.sh "$packages" "$LOAD_BIN" "${@:2}"
-wait "$manual"
-cat "$work/manual.log"
+wait "$containers"
+cat "$work/containers.log"
 [ ! -e "$work/failed" ]
