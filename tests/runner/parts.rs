@@ -172,6 +172,16 @@ pub(crate) const PARTS: &[Part] = &[
         ..SYSTEM
     },
     Part {
+        name: "abuse",
+        about: "hostile clients and callers of the admin API, on loopback",
+        steps: &[Rust(
+            Suite("abuse"),
+            "--skip tcp:: --skip udp:: --skip clients:: --skip lacked_descriptors",
+        )],
+        tier: Tier::System,
+        ..QUICK
+    },
+    Part {
         name: "kerberos",
         about: "GSS-TSIG updates in BIND with MIT Kerberos",
         steps: &[Rust(Labelled("test-system/kerberos"), "")],
@@ -240,13 +250,9 @@ pub(crate) const PARTS: &[Part] = &[
     },
     Part {
         name: "load",
-        about: "kills, maintenance and hostile senders under load, on loopback",
+        about: "kills and maintenance under load, on loopback",
         steps: &[
             Rust(Labelled("test-system/load"), ""),
-            Rust(
-                Suite("abuse"),
-                "--skip tcp:: --skip udp:: --skip clients:: --skip lacked_descriptors",
-            ),
             Script("training", "\"$PROGRAMS/leasehold-training\" --clients 4000"),
         ],
         tier: Tier::System,
