@@ -59,7 +59,7 @@ compilers: toolchain
 
 # The example makes cargo choose the same features of all crates as for tests: both are one build.
 build: compilers
-	$(CARGO) build --locked --workspace --bins --example guard
+	$(CARGO) build --locked --workspace --bins --example guard $(TEST_TARGETS)
 
 demo: compilers
 	@[ "$$(id -u)" != 0 ] || tests/install-packages.sh demo
@@ -79,6 +79,8 @@ pictures: build
 	/usr/bin/python3 -B tests/console/pictures.py --warm-up $(WARM_UP) \
 		$(or $(LEASEHOLD_BIN),$(CARGO_TARGET_DIR)/debug/leasehold) docs/pictures
 
+# The last crates of the programs compile one after another, so tests can use the other cores.
+test: TEST_TARGETS = $(if $(PARTS)$(TEST_PROFILE),,--tests)
 test test-system test-long: build
 	@$(RUNNER) $@ $(PARTS)
 
