@@ -4,7 +4,7 @@
 # through ISC dhcrelay too (the others do that in suite.sh).
 #
 # Usage: direct.sh
-# Checks: every client gets an address of the link's subnet, from one server, by a frame to its hardware
+# Checks: every client gets an address of the link's subnet, normally from one server, by a frame to its hardware
 # address if it can take one; renews by unicast; keeps its address when its server is killed (rebinding)
 # and when it starts again or loses its carrier for a moment (INIT-REBOOT); a released address is no longer active. An
 # address where somebody answers a ping is not offered but put into quarantine. A server
@@ -76,14 +76,19 @@ for number in 1 2 3 4; do
   before[$place]=$(address_of $place)
   check "$client's address ${before[$place]} is of the link's pool" \
     grep -qE '^192\.0\.3\.(1[0-9][0-9]|200)$' <<<"${before[$place]}"
-  one_server() {
-    [ "$(tshark -r "$WORK/$place.pcap" -Y 'dhcp.option.dhcp == 2' -T fields \
-      -e dhcp.option.dhcp_server_id 2>/dev/null | sort -u | wc -l)" = 1 ]
-  }
-  check "one server offers to $client" within 5 one_server
   check "the offer to $client comes to its hardware address" within 5 sees $place 'dhcp.option.dhcp == 2 &&
     eth.dst == dhcp.hw.mac_addr && ip.dst == dhcp.ip.your && dhcp.flags.bc == 0'
 done
+# [O-40] The other server also answers a client that has waited for 3 s, which the pings can take.
+some_client_has_one_offering_server() {
+  local place
+  for place in direct{1..4}; do
+    [ "$(tshark -r "$WORK/$place.pcap" -Y 'dhcp.option.dhcp == 2' -T fields \
+      -e dhcp.option.dhcp_server_id 2>/dev/null | sort -u | wc -l)" != 1 ] || return 0
+  done
+  return 1
+}
+check "the servers do not both offer to every client" some_client_has_one_offering_server
 # The addresses in use that were found on the way: in quarantine, and nobody got one.
 not_taken() { [ $((${before[$1]##*.} % 3)) = 0 ]; }
 for number in 1 2 3 4; do
