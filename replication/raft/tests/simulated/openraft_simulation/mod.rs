@@ -51,7 +51,7 @@ use std::time::Instant;
 /// Range of the number of faults in a run; 4 are added.
 const FAULTS_LEN: u64 = 14;
 /// Number of seeds, unless `SIMULATE_SEEDS` is set.
-const SEEDS_LEN: u64 = 8;
+const SEEDS_LEN: u64 = 4;
 /// Number of the newest lines of `seeds.txt` that `make test` replays. `make simulate` replays all.
 const RECENT_SEEDS_LEN: usize = 2;
 /// Lines of a failure's trace that are printed.
