@@ -267,9 +267,9 @@ fn a_damaged_snapshot_is_refused_whole() {
     let file = dir.path().join("snapshot");
     store.build_snapshot(&file).expect("built");
     let whole = std::fs::read(&file).expect("read");
+    let other_dir = tempfile::tempdir().expect("a temporary directory");
+    let other = open(&other_dir);
     let check = |bytes: &[u8], what: &str| {
-        let other_dir = tempfile::tempdir().expect("a temporary directory");
-        let other = open(&other_dir);
         std::fs::write(&file, bytes).expect("written");
         assert!(other.restore_snapshot(&file).is_err(), "{what}");
         assert_eq!(other.view().bindings_len(), 0, "{what}");
@@ -283,6 +283,9 @@ fn a_damaged_snapshot_is_refused_whole() {
         flipped[position] ^= 0x10;
         check(&flipped, &format!("flipped at {position}"));
     }
+    std::fs::write(&file, &whole).expect("written");
+    other.restore_snapshot(&file).expect("the intact file is restored");
+    assert_eq!(other.view().bindings_len(), store.view().bindings_len());
 }
 
 #[test]
