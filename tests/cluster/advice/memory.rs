@@ -31,6 +31,10 @@ fn flip_each(member: &MemberProcess, octets: &[u8]) -> Result<()> {
             if memory.read_exact_at(&mut chunk, at).is_err() {
                 break;
             }
+            // Most chunks are empty, and this search is fast even in the light build.
+            if !chunk.contains(&octets[1]) {
+                continue;
+            }
             for (offset, found) in (at..).zip(chunk.windows(octets.len())) {
                 if found[1] == octets[1] && found == octets {
                     memory.write_all_at(&[found[1] ^ 1], offset + 1)?;
