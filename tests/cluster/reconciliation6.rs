@@ -84,5 +84,11 @@ fn an_isolated_server_reports_the_leases_of_its_journal() -> Result<()> {
             "{key}: {lines:?}"
         );
     }
+    for (relay_id, count) in [("relay-1", 0), ("relay-2", 4)] {
+        let list =
+            ["lease", "list", "--family", "ipv6", "--output", "json", "--relay-id", relay_id];
+        let leases: Vec<Value> = serde_json::from_str(&cluster.members[0].succeed(&list)?)?;
+        ensure!(leases.len() == count, "{relay_id}: {leases:?}");
+    }
     Ok(())
 }

@@ -9,6 +9,7 @@ use anyhow::{Context, Result, ensure};
 use tests::check::ListedLease;
 use tests::client::{Client, Relay};
 use tests::cluster::Cluster;
+use tests::load::{circuit_id_of, remote_id_of};
 use tests::member::MemberProcess;
 use tests::packet::{Packet, kind, option};
 use tests::wait::{self, TIMEOUT};
@@ -183,6 +184,15 @@ fn a_member_alone_keeps_vpns_apart_and_so_does_its_merge() -> Result<()> {
     }
     let clients = [(1, first), (2, obtained_everywhere(2, &relay)?)];
     ensure!(listed(member, &[])? == held(&clients), "alone it lists what it promised");
+    // [AV-I6] The first client is also in the committed indexes. The second is only in the journal.
+    for client in clients {
+        let (circuit_id, remote_id) = (circuit_id_of(client.0), remote_id_of(client.0));
+        for (flag, id) in [("--circuit-id", &circuit_id[..]), ("--remote-id", &remote_id[..])] {
+            let id: String = id.iter().map(|octet| format!("{octet:02x}")).collect();
+            let found = listed(member, &[flag, &format!("0x{id}")])?;
+            ensure!(found == held(&[client]), "{flag} 0x{id}: {found:?}");
+        }
+    }
     wait::until("journal of three VPNs", TIMEOUT, || {
         let entries = member.metric("leasehold_journal_unmerged_records", &[]).ok()?;
         (entries >= Some(6.0)).then_some(())

@@ -101,8 +101,9 @@ impl RunningMember {
         self.member.with_view(read)
     }
 
-    /// Returns the addresses of all bindings with this sub-option of option 82, ascending. This may
-    /// take long, so tasks that serve callers must not run it themselves.
+    /// Returns the addresses of all bindings with this sub-option of option 82, ascending. The
+    /// caller must check each binding, which may have moved to another line. This may take long, so
+    /// tasks that serve callers must not run it themselves.
     ///
     /// # Errors
     /// If the disk fails.
@@ -118,7 +119,31 @@ impl RunningMember {
             RelaySubOption::SubscriberId => IndexKey::SubscriberId,
             RelaySubOption::RelayId => IndexKey::RelayId,
         };
-        Ok(ledger.addresses_by(index, value)?)
+        // [AV-I6] The indexes lack the journal. It is read first, because a merge empties it.
+        let mut addresses = Vec::new();
+        self.visit_journal(|binding| {
+            if binding.relay_sub_option(sub_option.code()) == Some(value) {
+                addresses.push(binding.address);
+            }
+        });
+        addresses.extend(ledger.addresses_by(index, value)?);
+        addresses.sort_unstable();
+        addresses.dedup();
+        Ok(addresses)
+    }
+
+    /// Visits the leases that only this member's journal has, in ascending order.
+    fn visit_journal(&self, mut visit: impl FnMut(&Binding)) {
+        /// Clients wait while a portion is visited.
+        const PORTION_LEN: usize = 1024;
+        let mut next = Some(VpnAddress::FIRST);
+        while let Some(first) = next {
+            next = self.read(|view| {
+                let mut bindings = view.journaled_from(first);
+                bindings.by_ref().take(PORTION_LEN).for_each(&mut visit);
+                bindings.next().map(|binding| binding.address)
+            });
+        }
     }
 
     /// Returns ended holdings with this key that ended at or after `from`, and the time since which
@@ -387,20 +412,11 @@ impl RunningMember {
     /// Returns the leases that only this member's journal has.
     // [AV-J4] A backup has what `lease list` shows.
     fn journaled(&self) -> Journaled {
-        /// Clients wait while a portion is copied.
-        const PORTION_LEN: usize = 1024;
-        let mut bindings: Vec<Binding> = Vec::new();
-        loop {
-            let last = bindings.last().map(|binding| binding.address);
-            let portion: Vec<Binding> = self.read(|view| {
-                let from_last = view.journaled_from(last.unwrap_or(VpnAddress::FIRST));
-                from_last.filter(|it| Some(it.address) != last).take(PORTION_LEN).cloned().collect()
-            });
-            if portion.is_empty() {
-                let now = LogTime { at: self.lease_time(), wall: self.member.wall_time() };
-                return Journaled { bindings, now };
-            }
-            bindings.extend(portion);
+        let mut bindings = Vec::new();
+        self.visit_journal(|binding| bindings.push(binding.clone()));
+        Journaled {
+            bindings,
+            now: LogTime { at: self.lease_time(), wall: self.member.wall_time() },
         }
     }
 
