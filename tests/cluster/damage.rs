@@ -207,16 +207,19 @@ fn heals_itself(servers: u64, witness: bool, share: usize) -> Result<()> {
 
 // proves [AV-F1] [AV-F2] [AV-F5]
 #[test]
+#[ignore = "test-system: restarts members for more than a minute"]
 fn a_server_of_a_pair_heals_itself() -> Result<()> {
     heals_itself(2, false, 0)
 }
 
 #[test]
+#[ignore = "test-system: restarts members for more than a minute"]
 fn a_member_of_a_pair_with_a_witness_heals_itself() -> Result<()> {
     heals_itself(2, true, 1)
 }
 
 #[test]
+#[ignore = "test-system: restarts members for more than a minute"]
 fn one_of_three_servers_heals_itself() -> Result<()> {
     heals_itself(3, false, 2)
 }

@@ -48,6 +48,7 @@ fn flip_each(member: &MemberProcess, octets: &[u8]) -> Result<()> {
 }
 
 #[test]
+#[ignore = "test-system: takes about a minute"]
 fn a_member_with_a_flipped_bit_in_its_ledger_falls_silent_and_rejoins() -> Result<()> {
     let cluster = Cluster::start(2, true)?;
     let (faulty, relay) = (&cluster.members[1], cluster.relay(1, 0)?);
