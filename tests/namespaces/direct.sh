@@ -88,6 +88,16 @@ some_client_has_one_offering_server() {
   done
   return 1
 }
+has_no_early_second_offer() { # PLACE
+  tshark -r "$WORK/$1.pcap" -Y 'dhcp.option.dhcp <= 2' -T fields -e frame.time_relative \
+    -e dhcp.option.dhcp -e dhcp.option.dhcp_server_id 2>/dev/null |
+    awk 'NR == 1 { start = $1 } $2 == 2 && $1 < start + 2 && !seen[$3]++ { servers++ }
+      END { exit NR == 0 || servers > 1 }'
+}
+for number in 1 2 3 4; do
+  check "at most one server offers to ${clients[number - 1]} before the takeover" \
+    has_no_early_second_offer direct$number
+done
 check "the servers do not both offer to every client" some_client_has_one_offering_server
 # The addresses in use that were found on the way: in quarantine, and nobody got one.
 not_taken() { [ $((${before[$1]##*.} % 3)) = 0 ]; }
