@@ -73,9 +73,14 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
     }
 
     fn named_own(&self, offers: &Offers) -> Option<Choice<'a>> {
+        // [AV-Q7] An offer is obsolete if the IA has meanwhile got another lease of its space.
+        let is_obsolete = |offer: &Choice<'_>| {
+            let own = self.own_records().filter_map(|(_, lease)| self.usable(lease, offers));
+            own.filter(|it| it.key.vpn == offer.key.vpn).any(|it| self.has(&it))
+        };
         self.ia.named().filter_map(|lease| self.usable(lease, offers)).find(|choice| {
-            offers.client_of(choice.key, self.context.now) == Some(&self.ia.client)
-                || self.has(choice)
+            let client = offers.client_of(choice.key, self.context.now);
+            client == Some(&self.ia.client) && !is_obsolete(choice) || self.has(choice)
         })
     }
 

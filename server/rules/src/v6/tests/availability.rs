@@ -127,6 +127,24 @@ fn a_released_lease_is_not_taken_back_while_another_server_may_have_given_it_aga
     }
 }
 
+// proves [AV-Q7]
+#[test]
+fn a_request_for_an_offer_gets_the_lease_that_was_committed_meanwhile() {
+    for seconds in [0, 5] {
+        let mut fixture = Fixture6::new().upgraded();
+        let ask = |wish| router(1).then(Type::REQUEST, &[lease(wish)]);
+        let (committed, offered) = ("2001:db8:100:500::/56", "2001:db8:100:600::/56");
+        let pending = fixture.see(&ask(committed).encode()).expect("a promise");
+        assert_eq!(
+            fixture.reply(&router(1).then(Type::SOLICIT, &[lease(offered)])).leases(),
+            [lease(offered)]
+        );
+        assert!(fixture.finish(pending).is_ok());
+        fixture.cluster.pass(seconds);
+        assert_eq!(fixture.reply(&ask(offered)).leases(), [lease(committed)]);
+    }
+}
+
 // proves [AV-S6]
 #[test]
 fn an_isolated_member_tells_less_than_its_limit_or_nothing() {
