@@ -333,7 +333,7 @@ impl<T: LedgerTable> Applying<'_, T> {
 
     fn bind(&mut self, sender: MemberId, bind: Bind) -> Applied {
         let event = may_promise(self.table, sender, bind.claim())?;
-        if event == BindingEvent::Allocate && self.is_second_answer(sender, &bind) {
+        if event == BindingEvent::Allocate && self.is_second_answer(&bind) {
             return Err(Refusal::PromisedSince);
         }
         self.promise(sender, bind, event)

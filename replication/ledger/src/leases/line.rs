@@ -62,7 +62,7 @@ pub struct LineCounts {
 }
 
 /// The smallest line of a client with these stored details.
-pub(super) fn line_of(giaddr: Ipv4Addr, details: &Details) -> Line<'_> {
+pub(crate) fn line_of(giaddr: Ipv4Addr, details: &Details) -> Line<'_> {
     if let Some(lease) = details.v6() {
         return lease.path().line(lease.link());
     }

@@ -91,7 +91,7 @@ fn a_line_holds_only_its_newest_prefix() {
     let mut cluster = held();
     cluster.done(A, Command::RaiseVersion { version: Version(8) });
     for lease in ["100:100::/56", "100:200::/56"] {
-        cluster.now += 1;
+        cluster.now += 5;
         assert!(is_bound(cluster.grant6(on_line(7, cluster.bind6(prefix(lease), 1)))));
     }
     cluster.go_on(VALID_SECONDS + 6, &[A, B]);

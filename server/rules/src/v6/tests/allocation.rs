@@ -110,6 +110,20 @@ fn prefixes_of_any_length_and_offers_count_for_a_line() {
 
 // proves [O-08]
 #[test]
+fn simultaneous_requests_of_one_ia_for_different_prefixes_get_one_lease() {
+    let mut fixture = with_rules(|it| it.prefixes_per_line_max = Some(1)).upgraded();
+    let wishes = [lease("2001:db8:100:500::/56"), lease("2001:db8:100:600::/56")];
+    let ask = |wish| Ask::solicit(1).only(PD).behind("a").then(Type::REQUEST, &[wish]);
+    // A different name does not make it another client.
+    let asks = [ask(wishes[0]), ask(wishes[1]).with(39, b"\0\x04name")];
+    let [first, second] = asks.map(|ask| fixture.see(&ask.encode()).expect("a promise"));
+    assert_eq!(fixture.finish(first).expect("a reply").leases(), wishes[..1]);
+    assert!(fixture.finish(second).is_err());
+    assert_eq!(fixture.reply(&ask(wishes[1])).leases(), wishes[..1]);
+}
+
+// proves [O-08]
+#[test]
 fn an_address_that_is_being_committed_counts_for_its_line_without_its_offer() {
     const HOLDERS: u16 = crate::limits::OFFERS_PER_CIRCUIT_MAX as u16;
     let mut fixture = with_rules(|it| it.addresses_per_line_max = Some(u32::from(HOLDERS) + 1));
