@@ -10,6 +10,8 @@ use super::routers::LINK_ADDRESS;
 use anyhow::{Context, Result, bail, ensure};
 use nix::sched::{CloneFlags, setns};
 use nix::sys::socket::SockProtocol;
+use replication_ledger::Prefix6;
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddrV4, SocketAddrV6, UdpSocket};
 use std::os::fd::OwnedFd;
@@ -219,11 +221,13 @@ impl DemoConcentrator {
         Ok(SERVERS6)
     }
 
-    /// Returns the number of routes for delegated prefixes in the kernel.
-    pub(super) fn route_count(&self) -> Result<usize> {
+    /// True if the kernel has a route to each of these delegated prefixes.
+    pub(super) fn has_routes_to(&self, prefixes: &[Prefix6]) -> Result<bool> {
         let line = "ip -6 route show proto 67";
         let routes = output(self.device.command().args(line.split(' ')), line)?;
-        Ok(String::from_utf8_lossy(&routes.stdout).lines().count())
+        let routes = String::from_utf8_lossy(&routes.stdout);
+        let routed: BTreeSet<_> = routes.lines().filter_map(|it| it.split(' ').next()).collect();
+        Ok(prefixes.iter().all(|prefix| routed.contains(prefix.to_string().as_str())))
     }
 
     /// Opens the link of the DHCPv6 clients.

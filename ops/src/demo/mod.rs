@@ -153,7 +153,9 @@ pub(crate) fn run(plan: &Plan) -> Result<()> {
     });
     let routers = routers.transpose()?;
     match &mut concentrator {
-        Some(concentrator) => replace_concentrator(concentrator, &clients, &servers)?,
+        Some(concentrator) => {
+            replace_concentrator(concentrator, &clients, routers.as_ref(), &servers)?
+        }
         None => show_leasequery(&mut clients, &members)?,
     }
     if plan.kill_leader {
@@ -198,6 +200,7 @@ fn network(has_ipv6: bool) -> String {
 fn replace_concentrator(
     concentrator: &mut DemoConcentrator,
     clients: &DemoClients,
+    routers: Option<&DemoRouters>,
     servers: &[SocketAddrV4],
 ) -> Result<()> {
     let Some(host) = clients.lease(HOST) else {
@@ -212,7 +215,6 @@ fn replace_concentrator(
     ensure!(!passes, "traffic from {by_hand} was allowed, even though the address is not leased");
     say!("blocked     traffic from {by_hand}, a manually configured address that has no lease");
     let before = concentrator.ask(&["list", "--json"])?.lines().count();
-    let routes = if concentrator.servers6.is_empty() { 0 } else { concentrator.route_count()? };
     concentrator.lose_everything()?;
     say!("killed      the relay agent and deleted its state files and nftables rules");
     let began = Instant::now();
@@ -228,14 +230,15 @@ fn replace_concentrator(
          s",
         began.elapsed().as_secs_f64()
     );
-    if routes > 0 {
-        while concentrator.route_count()? < routes {
+    if let Some(routers) = routers {
+        let prefixes = routers.prefixes();
+        while !concentrator.has_routes_to(&prefixes)? {
             ensure!(
                 began.elapsed() < ROUND_DEADLINE,
                 "the routes to the delegated prefixes were not restored"
             );
         }
-        let seconds = began.elapsed().as_secs_f64();
+        let (routes, seconds) = (prefixes.len(), began.elapsed().as_secs_f64());
         say!(
             "            the routes to {routes} delegated prefixes were restored in {seconds:.2} s"
         );

@@ -56,6 +56,11 @@ impl DemoRouters {
         })
     }
 
+    /// Returns the delegated prefixes that the routers have accepted.
+    pub(super) fn prefixes(&self) -> Vec<Prefix6> {
+        self.leases.iter().flatten().copied().filter(|lease| !lease.is_address()).collect()
+    }
+
     /// Lets every router send these messages, each until it is answered with both leases.
     pub(super) fn round(
         &mut self,
