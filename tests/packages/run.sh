@@ -22,7 +22,8 @@ packages=$work/packages
 check() {
   local start=$SECONDS output=$work/output.$BASHPID
   if ! "${@:2}" 2>&1 | tee "$output"; then
-    echo "FAIL  $1"
+    # CI may show only the summary, which repeats this line.
+    echo "FAIL  $1: $(sed -n 's/^FAILED: //p' "$output" | head -n 1 | grep . || tail -n 1 "$output")"
     touch "$work/failed"
   elif ! grep -q ^SKIPPED "$output"; then
     echo "ok    $1 ($((SECONDS - start)) s)"
