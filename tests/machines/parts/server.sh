@@ -13,13 +13,19 @@ connect() {
   in=client vlan eth0 30
 }
 
-# A relay agent with 2,000 clients that do not retransmit.
+drops() {
+  curl -sf -H @/srv/leases/authorization http://127.0.0.1:6780/metrics | grep '^leasehold_dhcp_drops_total.* [1-9]'
+}
+
+# A relay agent with 2,000 clients that do not retransmit. It shares one emulated CPU with the server,
+# so it sends first and saves CPU time. A burst that takes 2 s to send is a sustained overload.
 burst() {
   ip -n client address replace 10.30.0.2/16 dev eth0.30
   inside client ping -q -c 1 10.30.0.1 >/dev/null
-  inside client /mnt/leasehold-load run --server 10.30.0.1:67 --relay 10.30.0.2:67 --count 2000 \
-    --first-client "$1" --outstanding 2000 --timeout 15s --linger 15s >burst.json
-  jq -e '.discover_offer.count == 2000' burst.json >/dev/null || { cat burst.json; false; }
+  inside client chrt --fifo 1 /mnt/leasehold-load run --server 10.30.0.1:67 --relay 10.30.0.2:67 \
+    --count 2000 --first-client "$1" --outstanding 2000 --rate 100000 --joined \
+    --timeout 15s --linger 15s >burst.json
+  jq -e '.discover_offer.count == 2000' burst.json >/dev/null || { cat burst.json; drops; false; }
 }
 
 # issue NAME: a certificate of this name, in files that only root can read and to which links lead
