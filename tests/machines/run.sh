@@ -16,6 +16,8 @@ packages=$1 load=$2
 shift 2
 [ $# -gt 0 ] || set -- server links concentrator vrf ipv6 rpm
 MINUTES_MAX=30
+# On a busy host, the first start of a program takes minutes.
+SYSTEMD='systemd.wants=checks.service systemd.default_timeout_start_sec=300'
 
 # shellcheck source=prepare.sh
 . "$here/prepare.sh"
@@ -37,7 +39,7 @@ while rm "$work/boot" 2>/dev/null; do
     -drive file=/exchange/disk,format=raw,if=virtio,cache=unsafe \
     -virtfs local,path=/exchange,mount_tag=exchange,security_model=none \
     -kernel /vmlinuz -initrd /initrd.img \
-    -append 'root=/dev/vda rw console=ttyS0 quiet panic=-1 mitigations=off systemd.wants=checks.service' \
+    -append "root=/dev/vda rw console=ttyS0 quiet panic=-1 mitigations=off $SYSTEMD" \
     </dev/null >>"$work/console" 2>&1 || true
 done
 # `tail` looks once a second.

@@ -29,7 +29,7 @@ subnet6 = [{ prefix = "2001:db8:1::/64", prefix_pools = ["homes"] }]
 leasequery = { permitted = ["2001:db8:ff::20/128"] }
 END
 server serve --config member.toml >server.log 2>&1 &
-within 60 server cluster init
+server cluster init --if-needed --wait 5m >/dev/null
 server config apply network.toml >/dev/null
 dpkg --install /mnt/leasehold-relay_*.deb >/dev/null
 cat >/etc/leasehold/relay.toml <<END

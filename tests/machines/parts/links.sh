@@ -67,7 +67,7 @@ dhcp = { listen = ["192.0.2.1:67"], server_id = "192.0.2.1" }
 leasequery = { listen_tcp = ["192.0.2.1:67"] }
 END
 server serve --config member.toml >server.log 2>&1 &
-within 60 server cluster init
+server cluster init --if-needed --wait 5m >/dev/null
 apply_network ""
 
 dpkg --install /mnt/leasehold-relay_*.deb >/dev/null

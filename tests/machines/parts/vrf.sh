@@ -39,7 +39,7 @@ leasequery = { permitted = ["192.0.2.20/32"] }
 subnet = [{ prefix = "10.50.0.0/24", vpn = "blue", pools = ["10.50.0.10-10.50.0.99"] }]
 END
 server serve --config vrf.toml >server.log 2>&1 &
-within 60 server cluster init
+server cluster init --if-needed --wait 5m >/dev/null
 server config apply network.toml >/dev/null
 dpkg --install /mnt/leasehold-relay_*.deb >/dev/null
 cat >/etc/leasehold/relay.toml <<END
