@@ -117,16 +117,15 @@ impl<'q, V: LedgerView> Quota<'q, '_, V> {
     }
 
     /// Returns the number of free leases that other clients of a line are offered or about to get.
-    /// If `wanted` is given, it adds those at other addresses that this client is about to get.
+    /// It adds those that this client is about to get, unless its current message wants them too.
     pub(crate) fn offered_on(
         &self,
         circuit: CircuitKey,
-        wanted: Option<VpnAddress>,
+        is_wanted: impl Fn(VpnAddress) -> bool,
         offers: &Offers,
     ) -> usize {
         let DecisionContext { view, now, .. } = *self.context;
-        let is_additional =
-            |key| wanted.is_some_and(|it| it != key) && offers.is_accepted(key, now);
+        let is_additional = |key| !is_wanted(key) && offers.is_accepted(key, now);
         let is_pending = |(key, client): &(VpnAddress, &ClientKey)| {
             (*client != self.client || is_additional(*key))
                 && view.binding(*key).is_none_or(|it| it.state != BindingState::Active)

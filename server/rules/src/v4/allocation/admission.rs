@@ -126,7 +126,8 @@ pub(super) fn check_mac_and_line<V: LedgerView>(
         _ => return Ok(()),
     };
     let line = Line::new(request.message.header.giaddr, relay.remote_id, relay.circuit_id);
-    let offered = quota.offered_on(circuit(subnet, request, relay, context), Some(address), offers);
+    let circuit = circuit(subnet, request, relay, context);
+    let offered = quota.offered_on(circuit, |key| key == address, offers);
     match quota.is_line_full(limit, leased(line), offered, || own(line)) {
         true => Err(DropReason::CircuitIdLimit),
         false => Ok(()),

@@ -62,7 +62,8 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         offers: &Offers,
     ) -> Result<(), DropReason> {
         let rules = &choice.subnet.clients;
-        if self.line_limit(rules).is_some_and(|limit| self.is_line_full(limit, circuit, offers)) {
+        let is_full = |limit| self.is_line_full(limit, choice, circuit, offers);
+        if self.line_limit(rules).is_some_and(is_full) {
             return Err(DropReason::LineLimit);
         }
         if self.is_mac_full(rules) { Err(DropReason::HardwareLimit) } else { Ok(()) }
@@ -145,7 +146,13 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         }
     }
 
-    fn is_line_full(&self, limit: Limit, circuit: CircuitKey, offers: &Offers) -> bool {
+    fn is_line_full(
+        &self,
+        limit: Limit,
+        choice: &Choice<'_>,
+        circuit: CircuitKey,
+        offers: &Offers,
+    ) -> bool {
         let (view, line, quota) = (self.context.view, self.request.line(), self.quota());
         // The ledger counts a line in each space.
         let pools = pools(self.request.link, self.ia.sent.ia_type);
@@ -163,8 +170,8 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         let own = || self.own_records().any(|(it, _)| is_counted(it)).into();
         // The offer to the other half of a split IA has the same client key.
         let of_other_half = if self.ia.half.is_some() { quota.uncommitted } else { 0 };
-        // The ledger refuses a second new lease for one IA, so the client's own offers do not count.
-        let offered = quota.offered_on(circuit, None, offers);
+        let is_wanted = |key| key == choice.key || self.is_given_already(key);
+        let offered = quota.offered_on(circuit, is_wanted, offers);
         quota.is_line_full(limit, leased, offered + of_other_half, own)
     }
 }

@@ -120,6 +120,21 @@ fn both_addresses_count_towards_the_line_limit() {
 }
 
 #[test]
+fn a_request_that_is_repeated_during_its_commit_counts_each_address_once() {
+    let mut fixture = dual_link(true);
+    fixture.configure(|settings| {
+        settings.ipv6.subnets.iter_mut().for_each(|it| it.clients.addresses_per_line_max = Some(2));
+    });
+    let solicit = host(2).behind("a");
+    let offered = fixture.reply(&solicit).leases();
+    assert_eq!(offered.len(), 2);
+    let request = solicit.then(Type::REQUEST, &offered).encode();
+    for pending in [(); 2].map(|()| fixture.see(&request).expect("a promise")) {
+        assert_eq!(fixture.finish(pending).expect("a reply").leases(), offered);
+    }
+}
+
+#[test]
 fn a_status_is_for_the_whole_ia() {
     let mut fixture = dual_link(true);
     for (message_type, address, status) in [

@@ -110,8 +110,38 @@ fn prefixes_of_any_length_and_offers_count_for_a_line() {
 
 // proves [O-08]
 #[test]
+fn every_prefix_that_one_ia_requests_at_once_counts_for_its_line() {
+    let limited = || with_rules(|it| it.prefixes_per_line_max = Some(1));
+    let ask = |wish| Ask::solicit(1).only(PD).behind("a").then(Type::REQUEST, &[lease(wish)]);
+    for other in ["2001:db8:100:600::/56", "2001:db8:200::/60"] {
+        for mut fixture in [limited(), limited().upgraded()] {
+            let first = ask("2001:db8:100:500::/56").encode();
+            let pending = fixture.see(&first).expect("a promise");
+            let refused = fixture.reply(&ask(other));
+            assert_eq!((refused.leases(), refused.summary.reason), (vec![], "line_limit"));
+            let repeated = fixture.see(&first).expect("a promise");
+            for pending in [pending, repeated] {
+                let reply = fixture.finish(pending).expect("a reply");
+                assert_eq!(reply.leases(), [lease("2001:db8:100:500::/56")]);
+            }
+        }
+    }
+}
+
+#[test]
+fn a_change_of_the_prefix_length_exceeds_the_limit_of_a_line_by_one() {
+    let mut fixture = with_rules(|it| it.prefixes_per_line_max = Some(1));
+    for hint in [56, 60] {
+        let solicit = router(1).behind("a").then(Type::SOLICIT, &[lease(&format!("::/{hint}"))]);
+        assert_eq!(fixture.obtain(&solicit)[0].len, hint);
+    }
+    assert_eq!(fixture.reply(&router(2).behind("a")).summary.reason, "line_limit");
+}
+
+// proves [O-08]
+#[test]
 fn simultaneous_requests_of_one_ia_for_different_prefixes_get_one_lease() {
-    let mut fixture = with_rules(|it| it.prefixes_per_line_max = Some(1)).upgraded();
+    let mut fixture = with_rules(|it| it.prefixes_per_line_max = Some(2)).upgraded();
     let wishes = [lease("2001:db8:100:500::/56"), lease("2001:db8:100:600::/56")];
     let ask = |wish| Ask::solicit(1).only(PD).behind("a").then(Type::REQUEST, &[wish]);
     // A different name does not make it another client.
