@@ -191,9 +191,10 @@ impl RateGuard {
         self.key_on_line(origin, origin.client_id.is_some(), Some(client))
     }
 
-    /// Returns `None` if the relay agent names no circuit.
+    /// Returns `None` if the relay agent names no circuit. An empty identifier names none.
     fn circuit_key(&self, origin: &Origin<'_>) -> Option<u64> {
-        origin.circuit_id.or(origin.remote_id).map(|_| self.key_on_line(origin, false, None))
+        let mut identifiers = origin.circuit_id.iter().chain(&origin.remote_id);
+        identifiers.any(|id| !id.is_empty()).then(|| self.key_on_line(origin, false, None))
     }
 
     fn key_on_line(&self, origin: &Origin<'_>, is_identifier: bool, client: Option<&[u8]>) -> u64 {

@@ -144,6 +144,20 @@ fn zero_means_no_limit_except_for_declines_of_a_circuit() {
 }
 
 #[test]
+fn empty_identifiers_name_no_circuit() {
+    let (empty, named): (Option<&[u8]>, Option<&[u8]>) = (Some(b""), Some(b"port 1"));
+    let hardware = replication_ledger::HardwareAddress::default();
+    let admitted = |(circuit_id, remote_id)| {
+        let Fixture { mut guard, rates, .. } = Fixture::new(Rates { client: 0, ..LINES });
+        let relay = RELAY.into();
+        let origin = Origin { relay, client_id: None, hardware: &hardware, circuit_id, remote_id };
+        (0..100).filter(|_| guard.admit(origin, Purpose::Decline, rates).is_ok()).count()
+    };
+    assert_eq!([(None, empty), (empty, None), (empty, empty)].map(admitted), [100; 3]);
+    assert_eq!([(empty, named), (named, empty)].map(admitted), [DECLINE_BURST as usize; 2]);
+}
+
+#[test]
 fn leasequeries_are_not_counted() {
     let mut fixture = Fixture::new(LINES);
     let queries = vec![message(MessageType::LeaseQuery, 1, None); 1000];
