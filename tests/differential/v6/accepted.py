@@ -4,7 +4,6 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from v6.exchanges import Exchange
-from v6.packets import Type
 
 PAGE = Path(__file__).resolve().parents[3] / "docs/reference/irregular-messages.md"
 HEADING = "## Differences from Kea and ISC dhcpd in DHCPv6"
@@ -16,15 +15,13 @@ class Difference:
     # Each is the name of a variation, or several names joined by " + ".
     causes: set[str]
     direct_only: bool = False
-    only_type: Type | None = None
     # Leasehold must still answer, but may grant fewer leases.
     is_answered: bool = False
 
     def applies(self, exchange: Exchange, step: int) -> bool:
         names = {variation.name for variation in exchange.active(step)}
         has_cause = any(names.issuperset(cause.split(" + ")) for cause in self.causes)
-        has_type = self.only_type in (None, exchange.flow[step])
-        return has_cause and has_type and not (self.direct_only and exchange.is_relayed)
+        return has_cause and not (self.direct_only and exchange.is_relayed)
 
     def allows(self, missing: set[str]) -> bool:
         return not self.is_answered or all(service.startswith(("address", "prefix")) for service in missing)
@@ -44,7 +41,6 @@ DIFFERENCES = [
     Difference("more than 1,000 octets of relay headers and identifiers", {"relay: Interface-Id of 1,100 octets"}),
     Difference("more IAs than the limit", {"20 IA_NAs", "8 IA_PDs + additional IA_PD"}, is_answered=True),
     Difference("many clients with the same Remote-ID and Interface-Id", {"relay: shared Remote-ID"}, is_answered=True),
-    Difference("frequent Declines from one subscriber line", {"relay: shared Remote-ID"}, only_type=Type.DECLINE),
 ]
 
 
