@@ -175,7 +175,10 @@ impl RateGuard {
             if circuit > 0 {
                 self.take(BucketKind::Circuit, key, Rate::per_second(circuit), origin)?;
             }
-            if declines {
+            // The decline limit is sized for one subscriber line and cannot be configured. Empty
+            // identifiers do not identify a line, so all clients of the relay agent would share it.
+            let mut identifiers = origin.circuit_id.iter().chain(&origin.remote_id);
+            if declines && identifiers.any(|id| !id.is_empty()) {
                 self.take(BucketKind::Declines, key, Rate::DECLINES, origin)?;
             }
         }
@@ -191,10 +194,9 @@ impl RateGuard {
         self.key_on_line(origin, origin.client_id.is_some(), Some(client))
     }
 
-    /// Returns `None` if the relay agent names no circuit. An empty identifier names none.
+    /// Returns `None` if the relay agent names no circuit.
     fn circuit_key(&self, origin: &Origin<'_>) -> Option<u64> {
-        let mut identifiers = origin.circuit_id.iter().chain(&origin.remote_id);
-        identifiers.any(|id| !id.is_empty()).then(|| self.key_on_line(origin, false, None))
+        origin.circuit_id.or(origin.remote_id).map(|_| self.key_on_line(origin, false, None))
     }
 
     fn key_on_line(&self, origin: &Origin<'_>, is_identifier: bool, client: Option<&[u8]>) -> u64 {

@@ -144,16 +144,18 @@ fn zero_means_no_limit_except_for_declines_of_a_circuit() {
 }
 
 #[test]
-fn empty_identifiers_name_no_circuit() {
+fn empty_identifiers_are_exempt_from_the_decline_limit_but_not_from_the_circuit_rate() {
     let (empty, named): (Option<&[u8]>, Option<&[u8]>) = (Some(b""), Some(b"port 1"));
     let hardware = replication_ledger::HardwareAddress::default();
     let admitted = |(circuit_id, remote_id)| {
         let Fixture { mut guard, rates, .. } = Fixture::new(Rates { client: 0, ..LINES });
         let relay = RELAY.into();
         let origin = Origin { relay, client_id: None, hardware: &hardware, circuit_id, remote_id };
-        (0..100).filter(|_| guard.admit(origin, Purpose::Decline, rates).is_ok()).count()
+        (0..1000).filter(|_| guard.admit(origin, Purpose::Decline, rates).is_ok()).count()
     };
-    assert_eq!([(None, empty), (empty, None), (empty, empty)].map(admitted), [100; 3]);
+    let circuit_burst = LINES.circuit as usize * RATE_BURST.as_secs() as usize;
+    assert_eq!(admitted((None, None)), 1000);
+    assert_eq!([(None, empty), (empty, None), (empty, empty)].map(admitted), [circuit_burst; 3]);
     assert_eq!([(empty, named), (named, empty)].map(admitted), [DECLINE_BURST as usize; 2]);
 }
 
