@@ -239,7 +239,8 @@ fn go_on(mut stage: Stage, fault: Fault, hold: Duration, times: u32) -> Result<(
     }
     let verdict = stage.close(&[])?;
     verdict.clients_content()?;
-    windows.iter().try_for_each(|window| verdict.promised(window))
+    let promised = windows.iter().try_for_each(|window| verdict.promised(window));
+    promised.with_context(|| stage.cluster.last_words())
 }
 
 /// Member `id` is hit for so long. Returns the time during which it is clear who was isolated.

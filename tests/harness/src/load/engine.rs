@@ -76,10 +76,12 @@ impl<'a> Engine<'a> {
             Some(_) => OPEN_LOOP_WINDOW,
             None => CLOSED_LOOP_WINDOW,
         });
-        let wall = SystemTime::now().duration_since(UNIX_EPOCH).context("a clock before 1970")?;
-        let start_wall_us = wall.as_micros() as u64;
+        let wall_us = || -> Result<u64> {
+            let wall = SystemTime::now().duration_since(UNIX_EPOCH);
+            Ok(wall.context("a clock before 1970")?.as_micros() as u64)
+        };
         let held = match &options.leases {
-            Some(path) => read_held(path, start_wall_us)?,
+            Some(path) => read_held(path, wall_us()?)?,
             None if options.work.has(ExchangeKind::Dora) => Vec::new(),
             None => bail!("this work needs leases: name the ACK file of an earlier run (--leases)"),
         };
@@ -114,14 +116,15 @@ impl<'a> Engine<'a> {
             rotation: 0,
             // If two runs use the same port one after the other, the second must not accept replies
             // to the first.
-            table: Table::new(window, wall.subsec_micros() as u16),
+            table: Table::new(window, wall_us()? as u16),
             held,
             keep_leases: options.work.uses_leases(),
             address_clients: AddressClients::new(),
             acks,
             random: Random::new(options.seed),
             start: Instant::now(),
-            start_wall_us,
+            // Read directly after `start`, so that no event is dated before it happened.
+            start_wall_us: wall_us()?,
             next_client: 0,
             counters: RunCounters::default(),
         })
@@ -627,6 +630,18 @@ mod tests {
     use super::*;
     use std::net::UdpSocket;
     use std::time::Duration;
+
+    #[test]
+    fn an_event_is_not_dated_before_it_happens() -> Result<()> {
+        let local = |port| SocketAddrV4::new(Ipv4Addr::LOCALHOST, port);
+        let options = LoadOptions::new(vec![local(67)], local(0));
+        let engine = Engine::new(&options)?;
+        let before = SystemTime::now().duration_since(UNIX_EPOCH)?.as_micros() as u64;
+        let dated = engine.event(engine.now()).wall_us;
+        // Rounding can lose one microsecond.
+        assert!(dated + 1 >= before, "{} µs too early", before - dated);
+        Ok(())
+    }
 
     #[test]
     fn replies_that_have_arrived_are_read_before_a_retransmission() -> Result<()> {
