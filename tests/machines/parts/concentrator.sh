@@ -15,7 +15,13 @@ within 20 grep listening tcpdump.out
 # shellcheck disable=SC2016
 awk -F, '$3 == "dora" { print $4 }' acks | inside server bash -c 'while read -r to; do echo >"/dev/udp/$to/9"; done'
 has_all() { [ "$(grep -c UDP captured)" = 200 ]; }
-within 20 has_all
+within 20 has_all || {
+  pkill -P $tcpdump
+  wait $tcpdump || true
+  echo "captured $(grep -c UDP captured) datagrams and $(grep -c 'ARP, Request' captured) ARP requests"
+  cat tcpdump.out
+  false
+}
 pkill -P $tcpdump
 not grep "ARP, Request" captured
 
