@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
+use std::time::UNIX_EPOCH;
 
 use anyhow::{Context, Result, bail, ensure};
 use dhcproto::v4::bulk_query::QueryState;
@@ -95,7 +96,7 @@ fn a_stream_of_rfc_6926_is_read_whole() -> Result<()> {
     let (_, bindings) = messages.split_last().context("no answer")?;
     ensure!(bindings.len() == held.len(), "{} of {}", bindings.len(), held.len());
     let base = number(&bindings[0], OptionCode::BulkLeaseQueryBaseTime)?;
-    ensure!(base.abs_diff(site.now()?) < 60, "base-time {base}");
+    ensure!(UNIX_EPOCH.elapsed()?.as_secs().abs_diff(base.into()) < 60, "base-time {base}");
     for message in bindings {
         ensure!(message.opts().msg_type() == Some(MessageType::LeaseActive), "{message:?}");
         is_lease_of(message, held.get(&message.ciaddr()).context("whose?")?)?;

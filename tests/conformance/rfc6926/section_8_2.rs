@@ -7,15 +7,15 @@ use tests::client::Client;
 use tests::packet::{Packet, kind, option};
 use tests::requestor::{Key, REMOTE_ID, bulk_query, sub_option};
 use tests::site::{
-    addresses, client, client_id, configured, kinds, neighbour_of, relay_id, remote_id, status,
+    CUSTOMER, addresses, client, client_id, configured, kinds, neighbour_of, relay_id, remote_id,
+    status,
 };
 use tests::stream::Framing;
 
 use crate::rfc6926::{answer, site};
 
-/// Sub-option 151 and a VPN by its name (RFC 6607 §3.3, §3.5).
+/// Sub-option 151 (RFC 6607 §3.3).
 const VSS: u8 = 151;
-const CUSTOMER: &[u8] = b"\0customer";
 
 /// Status codes of RFC 6926 §6.2.2.
 const MALFORMED_QUERY: u8 = 3;

@@ -1,5 +1,7 @@
 //! RFC 7724 §7.4 and §8.4: how connections end.
 
+use std::time::Instant;
+
 use anyhow::{Context, Result, ensure};
 use tests::packet::{kind, option};
 use tests::requestor::active_query;
@@ -27,6 +29,7 @@ fn a_server_that_ends_says_so_with_its_time_and_closes() -> Result<()> {
     let mut connection = site.open(Framing::Two)?;
     connection.ask(&active_query())?;
     until_status(&mut connection, CONNECTION_ACTIVE)?;
+    let started = Instant::now();
     let before = site.now()?;
     site.cluster.members[0].stop()?;
     let mut last = None;
@@ -37,6 +40,8 @@ fn a_server_that_ends_says_so_with_its_time_and_closes() -> Result<()> {
     ensure!(last.kind() == kind::LEASEQUERYSTATUS, "{last:?}");
     ensure!(status(&last).is_some_and(|(code, _)| code == QUERY_TERMINATED), "{last:?}");
     let base = last.number(option::BASE_TIME).context("base-time")?;
-    ensure!((before..=site.now()?).contains(&base), "{base} is not now");
+    // `before` and the elapsed time are both rounded down.
+    let after = before + u32::try_from(started.elapsed().as_secs())? + 1;
+    ensure!((before..=after).contains(&base), "{base} is not between {before} and {after}");
     Ok(())
 }

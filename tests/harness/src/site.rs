@@ -12,7 +12,7 @@ use anyhow::{Context, Result, anyhow, ensure};
 use crate::client::{Client, RETRY, Relay};
 use crate::cluster::Cluster;
 use crate::packet::{Packet, kind, option};
-use crate::requestor::{Key, RELAY_ID, REMOTE_ID, query, sub_option};
+use crate::requestor::{Key, RELAY_ID, REMOTE_ID, bulk_query, query, sub_option};
 use crate::stream::{Connection, Framing};
 use crate::wait::{self, TIMEOUT};
 
@@ -27,6 +27,8 @@ pub const RESERVED: Ipv4Addr = Ipv4Addr::new(10, 16, 0, 7);
 pub const RESERVED_FOR: [u8; 6] = [2, 0x5a, 0, 0, 0, 7];
 /// The address of a requestor without permission at any site.
 pub const STRANGER: Ipv4Addr = Ipv4Addr::new(127, 9, 9, 9);
+/// The VPN "customer", as the value of a VSS option or sub-option (RFC 6607).
+pub const CUSTOMER: &[u8] = b"\0customer";
 
 /// The lease time of every [`network`] in seconds.
 pub const LEASE_SECONDS: u32 = 3600;
@@ -249,10 +251,14 @@ impl Site {
         })
     }
 
-    /// Returns the seconds since 1970, by the clock that server and tests share.
+    /// Returns the server's current base-time, as a requestor would learn it (B-10). The server's
+    /// clock lags the wall clock (AV-T1), so the two can show different seconds.
     pub fn now(&self) -> Result<u32> {
-        let since = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH)?;
-        u32::try_from(since.as_secs()).context("a clock after 2106")
+        // This VPN has the fewest addresses.
+        let query = bulk_query(&Key::All).with(option::VPN_ID, CUSTOMER);
+        let messages = self.ask(Framing::Two, &query)?;
+        let latest = messages.iter().filter_map(|message| message.number(option::BASE_TIME)).max();
+        latest.context("the bulk leasequery response has no base-time")
     }
 }
 
