@@ -46,6 +46,14 @@ fn failure_in(line: &str) -> Option<&str> {
     line.strip_prefix("FAIL  ").or_else(|| line.strip_prefix("test ")?.strip_suffix(" ... FAILED"))
 }
 
+/// Returns the first line of the error or panic message that libtest captured for a failed test.
+fn failure_message<'a>(log: &'a str, test: &str) -> Option<&'a str> {
+    let (_, output) = log.split_once(&format!("---- {test} stdout ----\n"))?;
+    let mut lines = output.lines().take_while(|line| !line.ends_with(" stdout ----"));
+    let first = lines.find(|line| line.starts_with("Error: ") || line.contains(" panicked at "))?;
+    first.strip_prefix("Error: ").or_else(|| lines.next())
+}
+
 fn is_expected(skip: &str) -> bool {
     EXPECTED_SKIPS.iter().any(|reason| skip.contains(reason))
 }
@@ -60,7 +68,10 @@ impl Report {
         let mut report = Report::default();
         for line in log.lines() {
             report.passed += passed_in(line).unwrap_or(usize::from(line.starts_with("ok    ")));
-            report.failed.extend(failure_in(line).map(|name| format!("{job}: {name}")));
+            report.failed.extend(failure_in(line).map(|name| match failure_message(log, name) {
+                Some(message) => format!("{job}: {name}: {message:.300}"),
+                None => format!("{job}: {name}"),
+            }));
             report.skipped.extend(line.strip_prefix("SKIPPED").map(|rest| format!("{job}:{rest}")));
             match ignored_test(line) {
                 Some((_, reason)) if parts::is_label(label_of(reason)) => {
@@ -151,6 +162,15 @@ mod tests {
                         4 passed, 2 failed, 0 skipped\n";
         assert_eq!(sum.to_string(), expected);
         assert!(!sum.is_success(false));
+    }
+
+    #[test]
+    fn a_failed_test_is_listed_with_its_own_message() {
+        let log = "test a ... FAILED\ntest b ... FAILED\ntest c ... FAILED\n\nfailures:\n\n\
+                   ---- a stdout ----\nnote: test did not panic as expected\n\
+                   ---- b stdout ----\nprogress\nError: no reply\n\n\
+                   ---- c stdout ----\n\nthread 'c' (7) panicked at c.rs:1:1:\nwrong address\n";
+        assert_eq!(script(log).failed, ["job: a", "job: b: no reply", "job: c: wrong address"]);
     }
 
     #[test]
