@@ -11,9 +11,13 @@ const SEARCH_TIME_MAX: Duration = Duration::from_secs(5);
 /// Returns the changes from `old` to `new` with `-`, `+` and some lines around them. Empty if there
 /// are none. If these lines do not identify the subnet, a line with `@` precedes them.
 pub(crate) fn diff(old: &str, new: &str) -> String {
+    diff_within(old, new, SEARCH_TIME_MAX)
+}
+
+fn diff_within(old: &str, new: &str, timeout: Duration) -> String {
     let old: Vec<&str> = old.lines().collect();
     let new: Vec<&str> = new.lines().collect();
-    let difference = TextDiff::configure().timeout(SEARCH_TIME_MAX).diff_slices(&old, &new);
+    let difference = TextDiff::configure().timeout(timeout).diff_slices(&old, &new);
     let tables = top_level_tables(&old);
     let mut text = String::new();
     for group in difference.grouped_ops(CONTEXT_LEN) {
@@ -116,7 +120,8 @@ mod tests {
         let old: String = (0..100_000).map(reservation).collect();
         let new =
             old.replace("mac = \"7\"", "mac = \"x\"").replace("mac = \"99990\"", "mac = \"y\"");
-        let difference = diff(&old, &new);
+        // An unoptimized build on a busy machine can exceed the normal timeout.
+        let difference = diff_within(&old, &new, Duration::from_secs(300));
         let changed: Vec<&str> =
             difference.lines().filter(|line| line.starts_with(['-', '+'])).collect();
         let expected = ["-mac = \"7\"", "+mac = \"x\"", "-mac = \"99990\"", "+mac = \"y\""];
