@@ -47,6 +47,7 @@ mod own_host;
 mod packets;
 mod prefix_delegation;
 mod proxy;
+mod query_times;
 mod reconciliation;
 mod reconciliation6;
 mod redundancy;

@@ -18,6 +18,7 @@ use super::bulk::{Task, bulk};
 use super::connection::ServerConnection;
 use super::error::RequestorError;
 use super::event::{BATCH_LEN, ConnectionNotice};
+use super::local_times;
 use super::protocol::Protocol;
 use super::query::QueryMode;
 use super::transactions::{ProtocolError, QueryOutcome};
@@ -179,6 +180,11 @@ impl<F: Protocol> Following<'_, F> {
         everything_first: &mut bool,
         records: &mut Vec<F::Record>,
     ) -> Result<StatusReport, RequestorError> {
+        if task.has_local_times {
+            let query = local_times::convert(task, QueryMode::Active, self.query).await?;
+            *self.resume = Resume::from(F::start_time(&query));
+            task.has_local_times = false;
+        }
         let xid = task.draw.xid() & F::XID_MASK;
         let mut connection =
             ServerConnection::open(task.server, &task.format, &task.settings, xid).await?;

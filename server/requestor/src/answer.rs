@@ -303,6 +303,11 @@ impl ServerClock {
         });
         UnixSeconds::from_unix(theirs - ahead)
     }
+
+    /// Converts a time from the requestor's clock to the server's clock.
+    pub(super) fn server_time(self, local_seconds: u32) -> u32 {
+        UnixSeconds::from_unix(i64::from(local_seconds) + self.ahead_seconds.unwrap_or(0)).unix()
+    }
 }
 
 /// The message is a request, or has a type that no dialect defines.

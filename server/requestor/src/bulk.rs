@@ -14,6 +14,7 @@ use super::connection::{ServerConnection, TcpSettings};
 use super::draw::Draw;
 use super::error::RequestorError;
 use super::event::{BATCH_LEN, ConnectionNotice, QueryEvent, ServerReport, Sink};
+use super::local_times;
 use super::protocol::Protocol;
 use super::query::QueryMode;
 use super::transactions::{AnswerPart, ProtocolError, QueryOutcome, Transactions};
@@ -28,6 +29,8 @@ pub(super) struct Task<F: Protocol> {
     pub(super) index: ServerIndex,
     pub(super) format: F,
     pub(super) settings: TcpSettings,
+    /// True until the times of the queries have been converted to the server's clock.
+    pub(super) has_local_times: bool,
     pub(super) clock: fn() -> UnixSeconds,
     pub(super) draw: Draw,
     pub(super) sink: Sink<F::Record>,
@@ -64,9 +67,10 @@ impl<F: Protocol> Task<F> {
 pub(super) async fn bulk<F: Protocol>(mut task: Task<F>, queries: &[F::Query]) -> ServerReport {
     let report = ServerReport::new(task.server, QueryMode::Bulk, queries.len());
     let mut answers = Answers { report, waiting: (0..queries.len()).collect() };
+    let mut queries = queries.to_vec();
     let mut failed = 0;
     answers.report.error = loop {
-        let Err(error) = attempt(&mut task, queries, &mut answers).await else { break None };
+        let Err(error) = attempt(&mut task, &mut queries, &mut answers).await else { break None };
         failed += 1;
         let may_pass = error.may_pass() && !(task.can_use_udp && error.refuses_connections());
         if !may_pass || failed >= task.settings.attempts {
@@ -87,12 +91,20 @@ struct Answers {
     waiting: VecDeque<usize>,
 }
 
-/// Runs one connection.
+/// Sends the queries that have no complete answer, on one connection.
 async fn attempt<F: Protocol>(
     task: &mut Task<F>,
-    queries: &[F::Query],
+    queries: &mut Vec<F::Query>,
     answers: &mut Answers,
 ) -> Result<(), RequestorError> {
+    if task.has_local_times {
+        let mut converted = Vec::with_capacity(queries.len());
+        for query in queries.iter() {
+            converted.push(local_times::convert(task, QueryMode::Bulk, query).await?);
+        }
+        *queries = converted;
+        task.has_local_times = false;
+    }
     let mut transactions = Transactions::new(task.format.dialect());
     let mut records = Vec::with_capacity(BATCH_LEN);
     let done = ask_and_receive(task, queries, answers, &mut transactions, &mut records).await;

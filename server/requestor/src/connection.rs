@@ -169,6 +169,21 @@ impl<F: Protocol> ServerConnection<F> {
         self.format.decode(frame, &mut self.clock, received, (index, server)).map(Some)
     }
 
+    /// Returns the server's clock, as measured on this connection.
+    pub(super) fn clock(&self) -> ServerClock {
+        self.clock
+    }
+
+    /// Closes the connection. Discards replies until the server closes its side or `limit` passes.
+    pub(super) async fn abandon(mut self, limit: Duration) {
+        let closing = async {
+            self.close_our_end().await;
+            tokio::io::copy(&mut self.stream, &mut tokio::io::sink()).await
+        };
+        // After an error or a timeout, dropping the stream closes the connection.
+        let _ = timeout(limit, closing).await;
+    }
+
     /// Closes the sending side.
     // [D-53] [B-50] The connection is closed in order, also after the last answer. Otherwise octets
     // that the server has sent could be lost.

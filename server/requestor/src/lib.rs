@@ -19,8 +19,8 @@
 //! - `reconcile`: which record is newer.
 //! - `active`, with [`Resume`]: from when on changes are missing.
 //!
-//! `udp`, `connection`, `bulk` and `active` use sockets. The rules are those of role C in the
-//! groups D, L, Q, M, B, A and Y of `docs/reference/rules.md`.
+//! `udp`, `connection`, `local_times`, `bulk` and `active` use sockets. The rules are those of
+//! role C in the groups D, L, Q, M, B, A and Y of `docs/reference/rules.md`.
 //!
 //! A server may send wrong messages or fail in the middle of an answer. Its connection is then
 //! closed, the complete records count, and its [`ServerReport`] has the error. An address is
@@ -50,6 +50,7 @@ mod connection;
 mod draw;
 mod error;
 mod event;
+mod local_times;
 mod print;
 mod protocol;
 mod querier;
@@ -130,6 +131,9 @@ pub struct Plan<F: Protocol = QueryFormat> {
     pub keep_losers: bool,
     /// Active leasequery: a bulk query for all bindings comes first.
     pub everything_first: bool,
+    /// If true, the start and end times of the queries refer to [`Plan::clock`], and are converted
+    /// to each server's clock. This takes one additional connection for each query with a time.
+    pub has_local_times: bool,
     /// Returns the time of day.
     pub clock: fn() -> UnixSeconds,
     /// The source of transaction identifiers.
@@ -168,6 +172,7 @@ impl<F: Protocol> Plan<F> {
             deadline: None,
             keep_losers: false,
             everything_first: false,
+            has_local_times: false,
             clock: time_of_day,
             draw: Draw::random(),
         }
@@ -179,6 +184,7 @@ impl<F: Protocol> Plan<F> {
             index: ServerIndex(index as u16),
             format: self.format.clone(),
             settings: self.tcp.clone(),
+            has_local_times: self.has_local_times,
             clock: self.clock,
             draw: draw.split(),
             sink,

@@ -65,6 +65,9 @@ pub trait Protocol: Clone + Debug + Send + Sync + 'static {
     /// Returns the start time of a query, in seconds since 1970.
     fn start_time(query: &Self::Query) -> Option<u32>;
 
+    /// Returns the end time of a query, in seconds since 1970.
+    fn end_time(query: &Self::Query) -> Option<u32>;
+
     /// Returns the same query for TCP, with these start and end times.
     fn over_tcp(query: &Self::Query, start_time: Option<u32>, end_time: Option<u32>)
     -> Self::Query;
@@ -95,6 +98,9 @@ pub trait Protocol: Clone + Debug + Send + Sync + 'static {
 
     /// Returns the transaction that a message answers.
     fn xid(reply: &Self::Reply) -> u32;
+
+    /// Returns the status of a message.
+    fn status(reply: &Self::Reply) -> &StatusReport;
 
     /// Appends the meaning of a message in a bulk leasequery to `parts`.
     ///

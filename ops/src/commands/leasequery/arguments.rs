@@ -337,6 +337,7 @@ fn mode(arguments: &Arguments, prefers_udp: bool) -> Result<QueryMode> {
 fn with_transport<F: Protocol>(mut plan: Plan<F>, arguments: &Arguments) -> Result<Plan<F>> {
     plan.keep_losers = arguments.show_all;
     plan.everything_first = arguments.active && arguments.all;
+    plan.has_local_times = true;
     plan.udp.giaddr = arguments.giaddr;
     plan.udp.port = arguments.source_port;
     plan.udp.authenticator = authenticator(arguments)?;

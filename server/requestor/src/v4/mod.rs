@@ -58,6 +58,10 @@ impl Protocol for QueryFormat {
         query.start_time
     }
 
+    fn end_time(query: &Query) -> Option<u32> {
+        query.end_time
+    }
+
     fn over_tcp(query: &Query, start_time: Option<u32>, end_time: Option<u32>) -> Query {
         Query { start_time, end_time, reservations: false, ..query.clone() }
     }
@@ -106,6 +110,10 @@ impl Protocol for QueryFormat {
 
     fn xid(reply: &Reply) -> u32 {
         reply.xid
+    }
+
+    fn status(reply: &Reply) -> &StatusReport {
+        &reply.status
     }
 
     fn receive_bulk(

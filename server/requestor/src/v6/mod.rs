@@ -107,6 +107,10 @@ impl Protocol for QueryFormat6 {
         query.start_time
     }
 
+    fn end_time(query: &Query6) -> Option<u32> {
+        query.end_time
+    }
+
     fn over_tcp(query: &Query6, start_time: Option<u32>, end_time: Option<u32>) -> Query6 {
         Query6 { start_time, end_time, ..query.clone() }
     }
@@ -143,6 +147,10 @@ impl Protocol for QueryFormat6 {
 
     fn xid(reply: &Reply6) -> u32 {
         reply.xid
+    }
+
+    fn status(reply: &Reply6) -> &StatusReport {
+        &reply.status
     }
 
     fn receive_bulk(
