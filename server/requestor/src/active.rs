@@ -106,6 +106,8 @@ impl Resume {
             QueryStatus::ConnectionActive | QueryStatus::Success => ActiveStep::Alive,
             QueryStatus::CatchUpComplete => {
                 self.catching_up_from = None;
+                // After a restore, the server's clock can be behind the previous resume point.
+                self.latest = base_time.or(self.latest);
                 ActiveStep::CaughtUp
             }
             QueryStatus::DataMissing => match self.catching_up_from.take() {

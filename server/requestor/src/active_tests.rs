@@ -62,6 +62,16 @@ fn the_resume_point_moves_only_when_nothing_is_missing() {
 }
 
 #[test]
+fn the_resume_point_follows_a_server_clock_that_went_back() {
+    // proves
+    let mut resume = Resume::from(Some(90_000));
+    resume.begin();
+    resume.receive(reply(status(1, CAUGHT_UP, 500))).expect("a valid message");
+    resume.receive(reply(record(1, 1, 510))).expect("a valid message");
+    assert_eq!(resume.begin(), Some(510));
+}
+
+#[test]
 fn without_a_start_there_is_no_catch_up() {
     // proves
     let mut resume = Resume::from(None);
