@@ -190,6 +190,9 @@ pub(crate) fn written(id: u32) -> Result<u64> {
 
 /// Writes the table of the part `bindings`.
 pub(crate) fn table(out: &mut String, loaded: &[Loaded]) {
+    if loaded.is_empty() {
+        return;
+    }
     // Writing to a String does not fail.
     let _ = writeln!(
         out,

@@ -71,6 +71,9 @@ pub(crate) fn ratios(out: &mut String, compared: &Compared) {
     *out += "### Ratios of the rates: median, and each round\n\n\
              | | new clients, 64 in flight | renewals | new clients, 512 in flight |\n|---|---|---|---|\n";
     for cases @ [one, other] in RATIOS {
+        if compared.paired_rates(cases, Measure::Dora64).is_empty() {
+            continue;
+        }
         let cells = MEASURES.map(|measure| report::ratios(compared.paired_rates(cases, measure)));
         // Writing to a String does not fail.
         let _ = writeln!(out, "| {one} to {other} | {} |", cells.join(" | "));
