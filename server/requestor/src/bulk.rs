@@ -98,12 +98,11 @@ async fn attempt<F: Protocol>(
     answers: &mut Answers,
 ) -> Result<(), RequestorError> {
     if task.has_local_times {
-        let mut converted = Vec::with_capacity(queries.len());
-        for query in queries.iter() {
-            converted.push(local_times::convert(task, QueryMode::Bulk, query).await?);
-        }
-        *queries = converted;
+        *queries = convert_times(task, queries, answers).await?;
         task.has_local_times = false;
+        if answers.waiting.is_empty() {
+            return Ok(());
+        }
     }
     let mut transactions = Transactions::new(task.format.dialect());
     let mut records = Vec::with_capacity(BATCH_LEN);
@@ -112,6 +111,26 @@ async fn attempt<F: Protocol>(
     task.hand_on(&mut records).await;
     answers.waiting.extend(transactions.outstanding());
     done
+}
+
+/// Returns the queries with their times on the server's clock. If the server refuses the probe for
+/// a query, that refusal becomes the query's outcome.
+async fn convert_times<F: Protocol>(
+    task: &mut Task<F>,
+    queries: &[F::Query],
+    answers: &mut Answers,
+) -> Result<Vec<F::Query>, RequestorError> {
+    let mut converted = queries.to_vec();
+    for index in answers.waiting.clone() {
+        match local_times::convert(task, QueryMode::Bulk, &queries[index]).await {
+            Err(RequestorError::Refused { status, .. }) if !status.is_terminated() => {
+                answers.waiting.retain(|waiting| *waiting != index);
+                answers.report.outcomes[index] = Some(QueryOutcome::Refused(status));
+            }
+            result => converted[index] = result?,
+        }
+    }
+    Ok(converted)
 }
 
 async fn ask_and_receive<F: Protocol>(

@@ -8,7 +8,7 @@
 //! additional permission, and it returns a record whenever the original query would. That matters
 //! in DHCPv4, where an empty bulk response has no base-time.
 
-use super::answer::ServerClock;
+use super::answer::{QueryStatus, ServerClock};
 use super::bulk::Task;
 use super::connection::ServerConnection;
 use super::error::RequestorError;
@@ -59,15 +59,17 @@ async fn read_clock<F: Protocol>(
     if F::xid(&reply) != xid {
         return Err(task.protocol_error(ProtocolError::ForeignXid(F::xid(&reply))));
     }
-    // This failure is temporary. Other refusals also apply to the original query, which reports
-    // them.
-    if F::status(&reply).is_terminated() {
-        let status = F::status(&reply).clone();
-        return Err(RequestorError::Refused { server: task.server, status });
-    }
     let clock = connection.clock();
     connection.abandon(CLOSE_TIMEOUT).await;
-    Ok(clock)
+    let status = F::status(&reply).clone();
+    match status.status {
+        QueryStatus::Success
+        | QueryStatus::DataMissing
+        | QueryStatus::ConnectionActive
+        | QueryStatus::CatchUpComplete => Ok(clock),
+        // The original query must not be sent: it might succeed with unconverted times.
+        _ => Err(RequestorError::Refused { server: task.server, status }),
+    }
 }
 
 #[cfg(test)]

@@ -1,5 +1,5 @@
 use crate::scripted::{self, Peer, ServerMessage, accept, listener};
-use crate::{Dialect, Plan, QueryKey, QueryMode, ServerReport, collect, follow};
+use crate::{Dialect, Plan, QueryKey, QueryMode, QueryOutcome, ServerReport, collect, follow};
 use std::net::SocketAddrV4;
 use tokio::net::TcpListener;
 
@@ -8,6 +8,7 @@ const BULK_QUERY: u8 = 14;
 const DONE: u8 = 15;
 const ACTIVE_QUERY: u8 = 16;
 const STATUS: u8 = 17;
+const UNSPEC_FAIL: u8 = 1;
 const TERMINATED: u8 = 2;
 const DATA_MISSING: u8 = 5;
 
@@ -97,6 +98,25 @@ async fn a_converted_time_does_not_wrap_around() {
 async fn a_query_without_times_needs_no_probe() {
     let (listener, address) = listener().await;
     run_bulk(&[address], [None; 2], answer(&listener, BULK_QUERY, [None; 2], done())).await;
+}
+
+#[tokio::test]
+async fn a_refused_probe_fails_only_its_own_query() {
+    // proves [B-10]
+    let (listener, address) = listener().await;
+    let mut plan = plan(QueryMode::Bulk, &[address], last_hour(NOW));
+    plan.queries.push(plan.queries[0].clone());
+    let script = async {
+        answer_probe(&listener, BULK_QUERY, done().with(151, [UNSPEC_FAIL])).await;
+        answer_probe(&listener, BULK_QUERY, record(NOW - DAY)).await;
+        answer(&listener, BULK_QUERY, last_hour(NOW - DAY), done()).await;
+    };
+    let collected = tokio::join!(collect(&plan, |_| ()), script).0.expect("a valid query");
+    let outcomes = &collected.reports[0].outcomes[..];
+    assert!(
+        matches!(outcomes, [Some(QueryOutcome::Refused(_)), Some(QueryOutcome::Complete)]),
+        "{outcomes:?}"
+    );
 }
 
 #[tokio::test(start_paused = true)]
