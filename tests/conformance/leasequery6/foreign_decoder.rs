@@ -9,11 +9,28 @@ use tests::packet6::find;
 
 use super::*;
 
+/// Answers the query with which the command reads the server's clock, using a real server's reply.
+fn answer_clock_probe(stream: &mut TcpStream) -> Result<()> {
+    let probe = receive_octets(stream)?.context("no probe")?;
+    let replies = bulk(&Packet6::decode(&probe)?)?;
+    Ok(stream.write_all(&frame(&replies[0]))?)
+}
+
+fn frame(message: &[u8]) -> Vec<u8> {
+    [&(message.len() as u16).to_be_bytes()[..], message].concat()
+}
+
 /// Returns the message that the command sends.
 fn query_of(arguments: &str) -> Result<Vec<u8>> {
     let listener = TcpListener::bind("[::1]:0")?;
     let SocketAddr::V6(address) = listener.local_addr()? else { bail!("it is bound to IPv6") };
-    let received = std::thread::spawn(move || receive_octets(&mut listener.accept()?.0));
+    let has_time = arguments.contains("--start-time");
+    let received = std::thread::spawn(move || {
+        if has_time {
+            answer_clock_probe(&mut listener.accept()?.0)?;
+        }
+        receive_octets(&mut listener.accept()?.0)
+    });
     let error = command(address, arguments).err().context("nobody has answered")?;
     ensure!(format!("{error:#}").contains("closed the connection"), "{error:#}");
     received.join().expect("it does not panic")?.context("no query")
@@ -52,8 +69,7 @@ fn tshark_reads_queries_and_answers() -> Result<()> {
         let answer = bulk(&Packet6::decode(&query)?)?;
         messages.extend(std::iter::once(query).chain(answer));
     }
-    let frame = |message: &Vec<u8>| [&(message.len() as u16).to_be_bytes()[..], message].concat();
-    let mut text = decoded("-T", &messages.iter().map(frame).collect::<Vec<_>>())?;
+    let mut text = decoded("-T", &messages.iter().map(|it| frame(it)).collect::<Vec<_>>())?;
     // tshark shows the Relay-forward in option 47 as a string, and warns of the octets after its
     // first zero. So it gets that message once more, by itself.
     text = text.replace("Expert Info (Warning/Undecoded): Trailing stray characters", "");
