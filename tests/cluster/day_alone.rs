@@ -90,7 +90,8 @@ fn a_pairs_survivor_hands_over_a_day_of_renewals_in_seconds() -> Result<()> {
     let took = start.elapsed();
     let summary = load.stop()?;
     content(&summary)?;
-    let silent = summary.renew.as_ref().map_or(0.0, |renewals| renewals.max_ms / 1000.0);
+    ensure!(took.as_secs_f64() - summary.seconds < 1.0, "the load missed part of the return");
+    let silent = summary.renew.as_ref().context("no client renewed")?.max_ms / 1000.0;
     let mut resident = alone;
     for member in &cluster.members {
         resident = resident.max(member.resident_octets()?);

@@ -41,7 +41,7 @@ pub fn run(options: &LoadOptions, stop: &AtomicBool) -> Result<Summary> {
     Engine::new(options)?.run(stop)
 }
 
-struct Engine<'a> {
+pub(super) struct Engine<'a> {
     options: &'a LoadOptions,
     style: Style,
     templates: Templates,
@@ -62,7 +62,7 @@ struct Engine<'a> {
 }
 
 impl<'a> Engine<'a> {
-    fn new(options: &'a LoadOptions) -> Result<Self> {
+    pub(super) fn new(options: &'a LoadOptions) -> Result<Self> {
         let style = Style {
             client_id: !options.no_client_id,
             // On a link, the concentrator adds option 82, and removes it from the replies.
@@ -134,7 +134,7 @@ impl<'a> Engine<'a> {
         self.start.elapsed().as_nanos() as u64
     }
 
-    fn run(mut self, stop: &AtomicBool) -> Result<Summary> {
+    pub(super) fn run(mut self, stop: &AtomicBool) -> Result<Summary> {
         let end = self.options.duration.as_nanos() as u64;
         let linger = self.options.linger.as_nanos() as u64;
         let (mut next_scan, mut next_line, mut stopped) = (SCAN_NS, SECOND_NS, None);
