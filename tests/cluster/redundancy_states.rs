@@ -115,7 +115,11 @@ fn verdict_of_state(seed: u64) -> Result<bool> {
     let answer = cluster.members[asked].command(&["cluster", "can-stop", &name])?;
     let (is_safe, text) = (answer.status.success(), String::from_utf8_lossy(&answer.stdout));
     let state = format!("{servers} servers, witness {witness}, {slips:?}: {text}");
-    ensure!(text.contains("be stopped safely"), "no verdict; {state}");
+    ensure!(
+        text.contains("be stopped safely"),
+        "no verdict; {state}{answer:?}\n{}",
+        cluster.last_words()
+    );
     ensure!(is_safe || !is_healthy, "a false alarm; {state}");
     if is_safe {
         let member = &mut cluster.members[stopped];
