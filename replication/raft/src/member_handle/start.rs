@@ -195,6 +195,9 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         .await
         .map_err(stopped)?;
         started.started();
+        // Until openraft's core task has run, its metrics show term 0 and no members. The task
+        // publishes the stored state before it answers its first request.
+        raft.with_raft_state(|_| ()).await.map_err(stopped)?;
         let leadership = leadership::watch::<RT, S>(&raft);
         let builder: Arc<EntryBuilder> = Arc::default();
         let sending = Arc::new(Sending {

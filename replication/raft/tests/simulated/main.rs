@@ -10,5 +10,6 @@ mod openraft_simulation;
 mod questions;
 mod reach;
 mod simulation;
+mod startup;
 #[path = "../support/mod.rs"]
 mod support;
