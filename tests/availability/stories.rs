@@ -8,6 +8,7 @@ use tests::load::AckTail;
 use tests::member::Role;
 use tests::random::Random;
 use tests::tier::deadline;
+use tests::wait;
 
 use crate::fault::Fault;
 use crate::full_disk;
@@ -212,8 +213,11 @@ fn hang_disks(shape: Shape, hold: Duration) -> Result<()> {
         ensure!(took < deadline(SERVED_AGAIN + SECOND), "nobody was served for {took:?}");
         // The operator must be able to see what is wrong.
         let hung = &stage.cluster.members[id as usize - 1];
-        let waits = hung.metric("leasehold_disk_oldest_write_seconds", &[])?;
-        ensure!(waits > Some(1.0), "the admin port shows {waits:?}");
+        // Each sync takes `hold`, and the gauge drops whenever one completes.
+        let timeout = if took < hold { Duration::ZERO } else { deadline(5 * SECOND) };
+        wait::until("pending write older than 1 s in the metrics", timeout, || {
+            hung.metric("leasehold_disk_oldest_write_seconds", &[]).ok()?.filter(|age| *age > 1.0)
+        })?;
         ensure!(hung.get("/v1/cluster")?.0 == 200 && hung.get("/livez")?.0 == 200);
         hold_rest(start, hold);
         fault.heal(&stage.lab, &mut stage.cluster, id)?;
