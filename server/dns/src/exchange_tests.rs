@@ -104,11 +104,21 @@ fn answers(manner: Manner, request: &[u8]) -> Vec<Vec<u8>> {
     }
 }
 
+/// Binds one port for both protocols. The kernel allocates their ports independently.
+async fn bind_tcp_and_udp() -> (TcpListener, UdpSocket) {
+    for _ in 0..100 {
+        let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
+        if let Ok(socket) = UdpSocket::bind(listener.local_addr().expect("an address")).await {
+            return (listener, socket);
+        }
+    }
+    panic!("no port is free for both TCP and UDP");
+}
+
 /// Starts a server that answers datagrams in this way, and connections with a signature.
 async fn server(manner: Manner) -> SocketAddr {
-    let stream = TcpListener::bind("127.0.0.1:0").await.expect("a port");
+    let (stream, socket) = bind_tcp_and_udp().await;
     let address = stream.local_addr().expect("an address");
-    let socket = UdpSocket::bind(address).await.expect("the same port is free");
     tokio::spawn(async move {
         let mut buffer = [0; 2048];
         while let Ok((len, from)) = socket.recv_from(&mut buffer).await {

@@ -6,7 +6,7 @@ use crate::{Collected, Plan, collect};
 use crate::{Query, QueryKey, QueryOutcome};
 use server_wire::Message;
 use std::net::SocketAddrV4;
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, TcpSocket};
 
 const ACTIVE: u8 = 13;
 const UNASSIGNED: u8 = 11;
@@ -16,15 +16,27 @@ const UNKNOWN: u8 = 12;
 struct Server {
     socket: UdpSocket,
     address: SocketAddrV4,
+    /// Reserves the same TCP port, which refuses connections until `listen` is called.
+    tcp: Option<TcpSocket>,
 }
 
 impl Server {
     async fn new() -> Server {
-        let socket = UdpSocket::bind("127.0.0.1:0").await.expect("a free port");
-        let SocketAddr::V4(address) = socket.local_addr().expect("it is bound") else {
-            unreachable!("it was bound to an address of IPv4")
-        };
-        Server { socket, address }
+        for _ in 0..100 {
+            let socket = UdpSocket::bind("127.0.0.1:0").await.expect("a free port");
+            let SocketAddr::V4(address) = socket.local_addr().expect("it is bound") else {
+                unreachable!("it was bound to an address of IPv4")
+            };
+            let tcp = TcpSocket::new_v4().expect("a socket");
+            if tcp.bind(address.into()).is_ok() {
+                return Server { socket, address, tcp: Some(tcp) };
+            }
+        }
+        panic!("no port is free for both UDP and TCP");
+    }
+
+    fn listen(&mut self) -> TcpListener {
+        self.tcp.take().expect("not listening yet").listen(16).expect("the port is reserved")
     }
 
     async fn receive(&self) -> (ReceivedQuery, SocketAddr) {
@@ -340,11 +352,6 @@ async fn a_query_by_remote_id_needs_a_port_that_servers_answer_to() {
     assert_eq!(errors(&run(&plan, serving).await), [None]);
 }
 
-/// Returns a TCP listener on the port of this server.
-async fn listener_of(server: &Server) -> TcpListener {
-    TcpListener::bind(server.address).await.expect("the port is free for TCP")
-}
-
 /// Returns an answer that fills the datagram: 1,472 octets of UDP payload.
 fn full(query: &ReceivedQuery) -> ServerMessage {
     let addresses: Vec<u8> = (1..=250).flat_map(|last| [10, 0, 0, last]).collect();
@@ -358,8 +365,8 @@ fn full(query: &ReceivedQuery) -> ServerMessage {
 async fn a_client_with_more_addresses_than_fit_is_asked_for_over_tcp() {
     // proves [M-02]
     const DONE: u8 = 15;
-    let server = Server::new().await;
-    let listener = listener_of(&server).await;
+    let mut server = Server::new().await;
+    let listener = server.listen();
     let plan = plan(QueryMode::Udp, Dialect::Rfc, &[server.address], [by_mac()]);
     let over_udp = server.serve(|query| {
         let message = Message::decode(&query.octets).expect("well formed");
@@ -425,8 +432,8 @@ async fn an_answer_about_another_client_is_ignored_and_counted() {
 #[tokio::test(start_paused = true)]
 async fn a_server_without_tcp_is_asked_single_queries() {
     for dialect in [Dialect::Rfc, Dialect::Draft] {
-        let (without_tcp, with_tcp) = (Server::new().await, Server::new().await);
-        let listener = listener_of(&with_tcp).await;
+        let (without_tcp, mut with_tcp) = (Server::new().await, Server::new().await);
+        let listener = with_tcp.listen();
         let servers = [without_tcp.address, with_tcp.address];
         let relay = QueryKey::RelayId(b"relay".to_vec());
         let mut plan = plan(QueryMode::Bulk, dialect, &servers, [relay]);
