@@ -63,6 +63,8 @@ class Cluster:
         self.a.create_cluster()
         self._join(self.b)
         self._join(self.witness)
+        # A pair is already redundant before its witness becomes a voter.
+        self.wait_healthy()
         populate(self.a)
         until(lambda: self.a.get("/v1/problems")["redundant"], "a redundant cluster")
 
