@@ -155,8 +155,8 @@ fn a_folder_is_one_configuration() -> Result<()> {
 fn a_lease_of_a_removed_pool_is_active_until_its_client_gets_a_dhcpnak() -> Result<()> {
     let cluster = Cluster::start(1, false)?;
     let (server, relay) = (&cluster.members[0], cluster.relay(1, 0)?);
-    wait::until("format 8", wait::TIMEOUT, || {
-        (status(server).ok()?["version"] == 8).then_some(())
+    wait::until("format 8 or later", wait::TIMEOUT, || {
+        status(server).ok()?["version"].as_u64().filter(|format| *format >= 8)
     })?;
     let clients = [1, 2].map(Client::new);
     let [told, untold] = [clients[0].obtain(&relay)?.yiaddr, clients[1].obtain(&relay)?.yiaddr];

@@ -41,7 +41,7 @@ fn clients_keep_their_addresses_when_another_cluster_takes_over() -> Result<()> 
 // proves [AV-Q11]
 #[test]
 fn an_import_waits_for_every_server_and_names_the_absent_one() -> Result<()> {
-    for (witness, version) in [(true, "8"), (false, "8"), (true, "6")] {
+    for (witness, version) in [(true, "9"), (false, "9"), (true, "6")] {
         let mut cluster = Cluster::unformed(2, witness)?;
         for member in &mut cluster.members {
             member.set_environment("LEASEHOLD_PRETEND_VERSION", version);

@@ -11,7 +11,7 @@ use crate::formation::refused;
 use crate::maintenance::{Load, away_and_back, join};
 
 /// The oldest format that supports a rolling upgrade, and the format of this release.
-const VERSIONS: [u64; 2] = [6, 8];
+const VERSIONS: [u64; 2] = [6, 9];
 
 /// Sets the release that a member runs from its next start on.
 fn runs(cluster: &mut Cluster, place: usize, release: u64) {

@@ -124,7 +124,9 @@ fn the_addresses_of_a_lost_server_are_given_out_after_resume() -> Result<()> {
 fn the_wait_for_a_revoked_infinite_lease_has_no_end_until_its_command_is_run() -> Result<()> {
     let cluster = Cluster::start_with(1, false, NETWORK)?;
     let (at, relay) = (&cluster.members[0], cluster.relay(1, 0)?);
-    wait::until("format 8", wait::TIMEOUT, || (status(at).ok()?["version"] == 8).then_some(()))?;
+    wait::until("format 8 or later", wait::TIMEOUT, || {
+        status(at).ok()?["version"].as_u64().filter(|format| *format >= 8)
+    })?;
     let (first, second) = (Client::new(1), Client::new(2));
     at.succeed(&["host", "add", "plc", "--mac", &mac(&first), "--lease", "infinite"])?;
     let address = first.obtain(&relay)?.yiaddr;

@@ -192,8 +192,8 @@ impl World {
             busy_vpn: [0, 0, 1, 2][draws.below(4)],
             calm: [6, 9, 10, 10][draws.below(4)],
             packets_are_slow: false,
-            // Clusters keep the rules of version 7 during a rolling upgrade.
-            version: Version(if seed.is_multiple_of(7) { 7 } else { 8 }),
+            // Clusters keep the rules of an earlier version during a rolling upgrade.
+            version: Version([7, 8, 9, 9, 9, 9, 9][(seed % 7) as usize]),
             has_ipv6: false,
             beyond_rate_one_in: None,
             imports: Vec::new(),

@@ -2,7 +2,7 @@
 # One host is a single point of failure: in production, run each service on its own host.
 
 x-member: &member
-  image: leasehold:0.3.0
+  image: leasehold:0.4.0
   command: [serve]
   restart: always
   cap_add: [NET_RAW]

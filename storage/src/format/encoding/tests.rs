@@ -215,7 +215,7 @@ fn damaged_bytes_are_refused_and_never_panic() {
     let mut batch = batch();
     let settings = Box::new(settings_tests::clients());
     batch.proposals[0].commands.push(Command::Configure { replaces_revision: 1, settings });
-    for version in [V6, V7, NEWEST] {
+    for version in [V6, V7, Version(8), NEWEST] {
         damage(&encode_batch(version, &batch).expect("encodes"));
     }
 }
