@@ -142,35 +142,56 @@ fn contents(member: &MemberProcess, ended: &[String]) -> Result<BTreeMap<String,
     Ok(found)
 }
 
-#[test]
-fn the_pair_of_879fb3d_serves_its_clients_in_both_families() -> Result<()> {
-    let store = Store::unpack(STORE)?;
-    let expected = Expected::of(&store)?;
+/// Starts the stored pair, compares its contents, and waits until it has left the stored format.
+pub(crate) fn start_pair(store: &Store, stored_format: u64) -> Result<[MemberProcess; 2]> {
+    let expected = Expected::of(store)?;
     let mut members = [store.member(1)?, store.member(2)?];
     members.iter_mut().try_for_each(MemberProcess::start)?;
     for member in &members {
         wait::success(|| expected.compare(member, &expected.leases_with_journal))?;
         wait::until("newer format", wait::TIMEOUT, || {
-            tests::cluster::status(member).ok()?["version"].as_u64().filter(|format| *format > 7)
+            let format = tests::cluster::status(member).ok()?["version"].as_u64();
+            format.filter(|format| *format > stored_format)
         })?;
     }
-    store.serve_all_clients(&members)?;
-    expected.renew_all(&members)
+    Ok(members)
+}
+
+/// Renews the leases of all clients in both families.
+pub(crate) fn serve_all_clients(store: &Store, members: &[MemberProcess]) -> Result<()> {
+    store.serve_all_clients(members)?;
+    Expected::of(store)?.renew_all(members)
+}
+
+/// Restores the backup, and compares its contents.
+pub(crate) fn restore_backup(store: &Store) -> Result<MemberProcess> {
+    let expected = Expected::of(store)?;
+    let member = store.restored("backup", &[])?;
+    wait::success(|| expected.compare(&member, &expected.leases))?;
+    Ok(member)
+}
+
+/// Restores the backup that has a journal, compares its contents, and renews its IPv6 leases.
+pub(crate) fn restore_backup_with_journal(store: &Store) -> Result<MemberProcess> {
+    let expected = Expected::of(store)?;
+    let member = store.restored("backup-with-journal", &["--renew-known-leases"])?;
+    wait::success(|| expected.compare(&member, &expected.leases_with_journal))?;
+    expected.renew_all(std::slice::from_ref(&member))?;
+    Ok(member)
+}
+
+#[test]
+fn the_pair_of_879fb3d_serves_its_clients_in_both_families() -> Result<()> {
+    let store = Store::unpack(STORE)?;
+    serve_all_clients(&store, &start_pair(&store, 7)?)
 }
 
 #[test]
 fn the_backup_of_879fb3d_is_restored_completely() -> Result<()> {
-    let store = Store::unpack(STORE)?;
-    let expected = Expected::of(&store)?;
-    let member = store.restored("backup", &[])?;
-    wait::success(|| expected.compare(&member, &expected.leases))
+    restore_backup(&Store::unpack(STORE)?).map(drop)
 }
 
 #[test]
 fn the_backup_of_879fb3d_with_a_journal_restores_its_unmerged_leases() -> Result<()> {
-    let store = Store::unpack(STORE)?;
-    let expected = Expected::of(&store)?;
-    let member = store.restored("backup-with-journal", &["--renew-known-leases"])?;
-    wait::success(|| expected.compare(&member, &expected.leases_with_journal))?;
-    expected.renew_all(&[member])
+    restore_backup_with_journal(&Store::unpack(STORE)?).map(drop)
 }

@@ -14,15 +14,16 @@ use crate::record;
 
 /// The peer port in the stored memberships.
 pub(crate) const STORED_PEER_PORT: u16 = 6747;
-/// 2027-01-01T12:00:00Z, shortly after the stores were recorded.
-const START_SECONDS: u64 = 1_798_804_800;
+/// 2027-01-01T12:00:00Z, shortly after the stores up to format 7 were recorded.
+pub(crate) const START_SECONDS: u64 = 1_798_804_800;
 
-/// Creates a script in `folder` to use in place of `leasehold`, and returns its path.
-pub(crate) fn create(folder: &Path, peer_port: u16) -> Result<PathBuf> {
+/// Creates a script in `folder` to use in place of `leasehold`, and returns its path. Its clock
+/// starts at the Unix time `start`.
+pub(crate) fn create(folder: &Path, peer_port: u16, start: u64) -> Result<PathBuf> {
     let [library, source, launcher] =
         ["launcher.so", "launcher.sh", "launcher"].map(|name| folder.join(name));
     let mut compiler = Command::new("cc");
-    compiler.arg(format!("-DSKEW=({START_SECONDS}LL - {}LL)", UNIX_EPOCH.elapsed()?.as_secs()));
+    compiler.arg(format!("-DSKEW=({start}LL - {}LL)", UNIX_EPOCH.elapsed()?.as_secs()));
     compiler
         .args([format!("-DSTORED_PORT={STORED_PEER_PORT}"), format!("-DFREE_PORT={peer_port}")]);
     compiler.args(["-shared", "-fPIC", "-o"]).arg(library);

@@ -22,7 +22,8 @@ pub(crate) type Results = BTreeMap<String, Value>;
 /// Starts a single server at a fixed date. It serves IPv6 if the program supports it.
 pub(crate) fn start_server() -> Result<Cluster> {
     let mut cluster = Cluster::unformed(1, false)?;
-    let launcher = launcher::create(cluster.folder(), cluster.members[0].addresses.peer.port())?;
+    let peer_port = cluster.members[0].addresses.peer.port();
+    let launcher = launcher::create(cluster.folder(), peer_port, launcher::START_SECONDS)?;
     let member = &mut cluster.members[0];
     member.install(&launcher);
     if member.succeed(&["--version"])?.trim() == "leasehold 0.1.0" {

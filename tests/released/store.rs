@@ -19,8 +19,8 @@ use tests::member::{ListenAddresses, MemberProcess, Role, free_tcp_port, next_po
 use tests::packet::{Packet, kind};
 use tests::wait;
 
-use crate::launcher::{self, STORED_PEER_PORT};
-use crate::{format7, record};
+use crate::launcher::{self, START_SECONDS, STORED_PEER_PORT};
+use crate::{format7, format8, record};
 
 /// The relay agent that the stored configuration names.
 const RELAY: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 3);
@@ -45,6 +45,8 @@ pub(crate) struct Expected {
     token: Option<String>,
     #[serde(rename = "format 7")]
     pub(crate) format7: Option<format7::Expected>,
+    #[serde(rename = "format 8")]
+    pub(crate) format8: Option<format8::Expected>,
 }
 
 pub(crate) struct Store {
@@ -53,7 +55,8 @@ pub(crate) struct Store {
     dhcp_port: u16,
     /// The port that the members use in place of [`STORED_PEER_PORT`].
     pub(crate) peer_port: u16,
-    launcher: PathBuf,
+    pub(crate) kea_port: u16,
+    pub(crate) launcher: PathBuf,
 }
 
 impl Store {
@@ -62,10 +65,13 @@ impl Store {
         let mut tar = Command::new("tar");
         tar.args(["--extract", "--no-same-owner", "--file"]).arg(record(name));
         ensure!(tar.current_dir(&folder).status()?.success(), "cannot unpack {name}");
-        let expected = serde_json::from_slice(&fs::read(folder.path().join("expected.json"))?)?;
+        let expected: Expected =
+            serde_json::from_slice(&fs::read(folder.path().join("expected.json"))?)?;
         let (dhcp_port, peer_port) = (free_port()?, free_port()?);
-        let launcher = launcher::create(folder.path(), peer_port)?;
-        Ok(Store { folder, expected, dhcp_port, peer_port, launcher })
+        // Sessions, join tokens and events are still valid a minute after they were recorded.
+        let start = expected.format8.as_ref().map_or(START_SECONDS, |added| added.recorded + 60);
+        let launcher = launcher::create(folder.path(), peer_port, start)?;
+        Ok(Store { folder, expected, dhcp_port, peer_port, kea_port: free_port()?, launcher })
     }
 
     pub(crate) fn path(&self, name: &str) -> PathBuf {
@@ -94,8 +100,13 @@ impl Store {
                 .replace(&format!("[2001:db8:ff::{id}]:547"), &dhcp6)
                 .replace("\"data\"", &format!("\"{}\"", member.data_dir().display()))
                 .replace(":67\"", &format!(":{}\"", self.dhcp_port))
+                .replace(":8000\"", &format!(":{}\"", self.kea_port))
                 .replace(&format!("127.0.0.1:678{id}"), &listen.admin.to_string());
             fs::write(member.config_path(), config)?;
+            move_coverage(&member, &dhcp6)?;
+        } else if self.expected.format8.is_some() {
+            let kea_port = self.kea_port;
+            member.extend_config(&format!("[admin.kea]\nlisten = \"{address}:{kea_port}\"\n"))?;
         }
         Ok(member)
     }
@@ -153,6 +164,23 @@ impl Store {
     pub(crate) fn relay(&self, member: &MemberProcess) -> Result<Relay> {
         Relay::bind(SocketAddrV4::new(RELAY, self.dhcp_port), member.addresses.dhcp)
     }
+}
+
+/// Replaces the DHCP addresses at the beginning of the file `relay-coverage` with those of the test.
+/// A server discards its coverage if they differ.
+fn move_coverage(member: &MemberProcess, dhcp6: &str) -> Result<()> {
+    let path = member.data_dir().join("relay-coverage");
+    if !path.exists() {
+        return Ok(());
+    }
+    let bytes = fs::read(&path)?;
+    let [version, len, rest @ ..] = &bytes[..] else { bail!("relay-coverage is empty") };
+    let (addresses, coverage) = rest.split_at(usize::from(*len));
+    let addresses = str::from_utf8(addresses)?
+        .replace(":67]", &format!(":{}]", member.addresses.dhcp.port()))
+        .replace(&format!("[2001:db8:ff::{}]:547", member.id), dhcp6);
+    let header = [*version, addresses.len().try_into()?];
+    Ok(fs::write(path, [&header, addresses.as_bytes(), coverage].concat())?)
 }
 
 /// Returns a port that is free for TCP and UDP on the addresses of all members and the relay agent.

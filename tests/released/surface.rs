@@ -1,5 +1,6 @@
 //! No name of a release is gone: commands, flags, environment variables, routes, parameters, fields,
-//! metrics, labels, reasons, events, configuration keys, options and alerts.
+//! enum values, metrics, labels, reasons, events, configuration keys, options, commands of the Kea
+//! API, alerts, recording rules and systemd units.
 //!
 //! Commands, flags and variables come from `--help`. The other names come from the reference pages,
 //! which other tests compare with the code, and from `ops/deploy`. Old names are in none of these,
@@ -23,10 +24,15 @@ use crate::{record, upgrade_page};
 type Names = BTreeSet<String>;
 
 #[test]
-fn no_name_of_fc4ce52_or_879fb3d_is_gone() -> Result<()> {
+fn no_name_of_a_numbered_release_is_gone() -> Result<()> {
     let today = names()?;
-    let files =
-        ["surface-fc4ce52.txt", "alerts-fc4ce52.txt", "surface-879fb3d.txt", "alerts-879fb3d.txt"];
+    let files = [
+        "surface-fc4ce52.txt",
+        "alerts-fc4ce52.txt",
+        "surface-879fb3d.txt",
+        "alerts-879fb3d.txt",
+        "surface-8658ed8.txt",
+    ];
     let released: String =
         files.map(record).iter().map(fs::read_to_string).collect::<Result<_, _>>()?;
     let gone: Vec<&str> = released.lines().filter(|name| !today.contains(*name)).collect();
@@ -83,7 +89,12 @@ fn names() -> Result<Names> {
     let server = tests::member::binary()?;
     add_commands(&mut names, &server, &["leasehold"])?;
     add_commands(&mut names, &server.with_file_name("leasehold-relay"), &["leasehold-relay"])?;
-    add_routes(&mut names, &serde_json::from_str(&page("openapi.json")?)?);
+    let api: Value = serde_json::from_str(&page("openapi.json")?)?;
+    add_routes(&mut names, &api);
+    for (name, schema) in entries(&api["components"]["schemas"]) {
+        let values = elements(&schema["enum"]).filter_map(Value::as_str);
+        names.extend(values.map(|value| format!("value {name} {value}")));
+    }
     let metrics = page("metrics.md")?;
     let words = metrics.split(|sign: char| !sign.is_ascii_alphanumeric() && sign != '_');
     let metrics = words.filter(|word| word.starts_with("leasehold_"));
@@ -95,18 +106,60 @@ fn names() -> Result<Names> {
         ("lease-event", "../operate/events.md"),
     ] {
         let text = page(file)?;
-        let cells = text.lines().filter_map(|line| line.strip_prefix("| ")?.split('|').next());
-        let quoted = cells.flat_map(backquoted);
-        names.extend(quoted.map(|name| format!("{kind} {name}")));
+        names.extend(text.lines().flat_map(first_cell).map(|name| format!("{kind} {name}")));
     }
+    add_section_keys(&mut names, "section-key", &page("configuration.md")?);
+    add_section_keys(&mut names, "relay-key", &page("relay.md")?);
+    add_kea_commands(&mut names, &page("kea-api.md")?);
     add_labels(&mut names, &page("metrics.md")?);
     add_options(&mut names, &page("options.md")?);
     let deploy = tests::pages::root().join("ops/deploy");
     add_relay_keys(&mut names, &fs::read_to_string(deploy.join("relay.toml"))?);
     let rules = fs::read_to_string(deploy.join("alerts.yml"))?;
-    let alerts = rules.lines().filter_map(|line| line.trim().strip_prefix("- alert: "));
-    names.extend(alerts.map(|name| format!("alert {name}")));
+    for kind in ["alert", "record"] {
+        let prefix = format!("- {kind}: ");
+        let found = rules.lines().filter_map(|line| line.trim().strip_prefix(&prefix));
+        names.extend(found.map(|name| format!("{kind} {name}")));
+    }
+    for file in fs::read_dir(deploy)? {
+        let name = file?.file_name().display().to_string();
+        if name.ends_with(".service") || name.ends_with(".timer") {
+            names.insert(format!("unit {name}"));
+        }
+    }
     Ok(names)
+}
+
+/// Returns the names in the first cell of a table row.
+fn first_cell(line: &str) -> impl Iterator<Item = &str> {
+    line.strip_prefix("| ").and_then(|row| row.split('|').next()).into_iter().flat_map(backquoted)
+}
+
+/// Adds each key with its section, which is part of the key or named by the heading above it.
+fn add_section_keys(names: &mut Names, kind: &str, page: &str) {
+    let mut section = None;
+    for line in page.lines() {
+        if line.starts_with("## ") || line.starts_with("### ") {
+            let name = backquoted(line).next().filter(|name| name.starts_with('['));
+            section = name.map(|name| name.trim_matches(['[', ']']));
+        }
+        for key in first_cell(line) {
+            let places =
+                section.map(|section| (section, key)).into_iter().chain(key.rsplit_once('.'));
+            names.extend(places.map(|(section, key)| format!("{kind} {section} {key}")));
+        }
+    }
+}
+
+/// In the table of commands, `N` is 4 or 6, and `-del` is short for `reservation-del`.
+fn add_kea_commands(names: &mut Names, page: &str) {
+    let section = page.lines().skip_while(|line| *line != "## Commands").skip(1);
+    for name in section.take_while(|line| !line.starts_with('#')).flat_map(first_cell) {
+        let stem = if name.starts_with('-') { "reservation" } else { "" };
+        for family in ["4", "6"] {
+            names.insert(format!("kea-command {stem}{}", name.replace('N', family)));
+        }
+    }
 }
 
 fn table_rows(page: &str) -> impl Iterator<Item = Vec<&str>> {
@@ -120,8 +173,9 @@ fn backquoted(cell: &str) -> impl Iterator<Item = &str> {
 
 fn add_labels(names: &mut Names, page: &str) {
     for row in table_rows(page) {
-        let [metric, _, labels, ..] = row[..] else { continue };
+        let [metric, metric_type, labels, ..] = row[..] else { continue };
         let metric = metric.trim_matches('`');
+        names.insert(format!("metric-type {metric} {metric_type}"));
         names.extend(backquoted(labels).map(|label| format!("label {metric} {label}")));
     }
 }
