@@ -67,6 +67,7 @@ mod subnets6;
 mod takeover;
 mod tokens;
 mod truth;
+mod unicast_renewal;
 mod upgrade;
 mod vpns;
 mod vrf;

@@ -6,7 +6,7 @@ use crate::v4::prober::ProbeResult;
 use metrics::{Counter, Histogram, counter, describe_counter, describe_gauge, describe_histogram};
 use metrics::{Gauge, Unit, gauge, histogram};
 use replication_ledger::{LeasequeryDialect, LeasequeryKind};
-use server_rules::{DefaultLimit, DropReason, drop_labels, drop_labels6, leasequery};
+use server_rules::{DefaultLimit, DropReason, Revocation, drop_labels, drop_labels6, leasequery};
 use std::time::Duration;
 
 /// Describes each metric for the exporter. Must be called once, after the exporter is installed.
@@ -159,6 +159,8 @@ pub(crate) struct ThreadCounters<F: Family> {
     seconds: Vec<(F::MessageType, Histogram)>,
     /// The newest reply that was not sent, until the thread passes it on.
     pub(crate) refused: Option<RefusedReply>,
+    /// The revocations of the replies that were sent, until the thread passes them on.
+    pub(crate) revocations: Vec<Revocation>,
 }
 
 impl<F: Family> Default for ThreadCounters<F> {
@@ -176,6 +178,7 @@ impl<F: Family> Default for ThreadCounters<F> {
             omitted,
             seconds,
             refused,
+            revocations: Vec::new(),
         }
     }
 }

@@ -77,8 +77,10 @@ pub struct Findings {
     pub default_limit: Option<DefaultLimit>,
     /// The address that the client has left.
     pub left_address: Option<LeftAddress>,
-    /// The DHCPv4 lease that the reply takes from the client.
+    /// The DHCPv4 lease that ends if the client is sent a DHCPNAK.
     pub revocation: Option<Revocation>,
+    /// True if the client asks to extend a DHCPv4 lease that it got through a relay agent.
+    pub has_relayed_lease: bool,
     /// The pools in which only other servers have a lease for the client.
     pub starved: StarvedPools,
 }
@@ -138,9 +140,14 @@ impl<'a, V: LedgerView> DecisionContext<'a, V> {
         self.findings.set(Findings { left_address: Some(left_address), ..self.findings.get() });
     }
 
-    /// Stores the lease that the reply takes from the client.
+    /// Stores the lease that ends if the client is sent a DHCPNAK.
     pub(crate) fn revokes(&self, revocation: Option<Revocation>) {
         self.findings.set(Findings { revocation, ..self.findings.get() });
+    }
+
+    /// Stores that the client got its lease through a relay agent.
+    pub(crate) fn has_relayed_lease(&self) {
+        self.findings.set(Findings { has_relayed_lease: true, ..self.findings.get() });
     }
 
     /// Adds a pool in which only other servers have an address for the client.

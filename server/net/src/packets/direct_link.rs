@@ -247,7 +247,8 @@ impl<F: Family> DirectLink<F> {
         match sent {
             Err(error) if !may_wait && error.kind() == io::ErrorKind::WouldBlock => return false,
             Ok(()) => {
-                counters.sent(reply.message_type, (received_at + reply.received_later).elapsed())
+                counters.sent(reply.message_type, (received_at + reply.received_later).elapsed());
+                counters.revocations.extend(reply.revocation);
             }
             Err(error) => {
                 tracing::debug!(

@@ -13,6 +13,7 @@ pub(crate) mod overload;
 mod partner_watch;
 pub(crate) mod rate;
 pub(crate) mod receive;
+pub(crate) mod revocations;
 pub(crate) mod second_decision;
 mod send;
 mod send_buffer;

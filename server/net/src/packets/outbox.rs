@@ -5,6 +5,7 @@ use crate::packets::local_address::LocalAddress;
 use crate::packets::overload::Footprint;
 use crate::packets::sockets::ReplyRoute;
 use server_link::EthernetAddress;
+use server_rules::Revocation;
 use std::ops::Range;
 use std::time::Duration;
 
@@ -68,6 +69,8 @@ pub(crate) struct OutgoingReply<F: Family, T> {
     pub(crate) message_type: F::MessageType,
     /// The time between the oldest request of the outbox and the request for this reply.
     pub(crate) received_later: Duration,
+    /// The lease that ends if this reply is sent.
+    pub(crate) revocation: Option<Revocation>,
 }
 
 /// The recipient of a frame.
@@ -96,7 +99,7 @@ impl<F: Family> Outbox<F> {
     ) {
         let start = self.octets.len();
         encode(&mut self.octets);
-        self.post(start, route, message_type);
+        self.post(start, route, message_type, None);
     }
 
     /// Adds a reply of another outbox.
@@ -107,8 +110,9 @@ impl<F: Family> Outbox<F> {
         route: ReplyRoute<F>,
     ) {
         self.received_later = reply.received_later;
-        let octets = &from.octets[reply.octets.clone()];
-        self.put(route, reply.message_type, |buffer| buffer.extend_from_slice(octets));
+        let start = self.octets.len();
+        self.octets.extend_from_slice(&from.octets[reply.octets.clone()]);
+        self.post(start, route, reply.message_type, reply.revocation);
     }
 
     /// Adds the octets since `start` as a reply.
@@ -117,14 +121,27 @@ impl<F: Family> Outbox<F> {
         start: usize,
         route: ReplyRoute<F>,
         message_type: F::MessageType,
+        revocation: Option<Revocation>,
     ) {
         let (octets, received_later) = (start..self.octets.len(), self.received_later);
         match route {
-            ReplyRoute::Ip(to, from) => {
-                self.replies.push(OutgoingReply { octets, to, from, message_type, received_later })
-            }
+            ReplyRoute::Ip(to, from) => self.replies.push(OutgoingReply {
+                octets,
+                to,
+                from,
+                message_type,
+                received_later,
+                revocation,
+            }),
             ReplyRoute::Frame(link, to) => {
-                let reply = OutgoingReply { octets, to, from: None, message_type, received_later };
+                let reply = OutgoingReply {
+                    octets,
+                    to,
+                    from: None,
+                    message_type,
+                    received_later,
+                    revocation,
+                };
                 self.frames.push((link, reply))
             }
         }

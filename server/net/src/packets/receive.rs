@@ -14,6 +14,7 @@ use crate::packets::observations::Observations;
 use crate::packets::outbox::{Datagram, Outbox, OwnedDatagram};
 use crate::packets::overload::{Admission, Load, Released, Shedding};
 use crate::packets::rate::RateGuard;
+use crate::packets::revocations;
 use crate::packets::second_decision::SecondDecisions;
 use crate::packets::service::Service;
 use crate::packets::sockets::{SocketId, Sockets};
@@ -284,6 +285,7 @@ pub(crate) fn serve_batch<'b, P: LeaseBackend, F: Family>(
     service.health.note_refused(counters.refused.take());
     output.outbox.clear();
     propose(dispatcher, socket_id, output, received_at);
+    revocations::propose(&service.backend, std::mem::take(&mut counters.revocations));
     F::remember(service, &mut output.recent);
     service.note_paths(&mut output.paths);
     counters.flush();

@@ -150,6 +150,7 @@ fn count_sent<F: Family>(
     let after = received_at.elapsed();
     for reply in replies {
         counters.sent(reply.message_type, after.saturating_sub(reply.received_later));
+        counters.revocations.extend(reply.revocation);
     }
 }
 

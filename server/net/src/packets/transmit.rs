@@ -2,7 +2,8 @@
 //!
 //! This runs on the thread that learns the outcomes, because waking another one would cost more
 //! than sending. That thread also serves replication, so it must not wait for the network. If a
-//! socket is full, the thread `dhcp-overflow` gets the replies and waits.
+//! socket is full, the thread `dhcp-overflow` gets the replies and waits. It also proposes the
+//! revocations that follow from sent replies.
 
 use crate::backend::LeaseBackend;
 use crate::limits::{STOP_CHECK_EVERY, STOP_WAIT_MAX};
@@ -10,11 +11,13 @@ use crate::metrics::ThreadCounters;
 use crate::packets::family::Family;
 use crate::packets::outbox::Outbox;
 use crate::packets::receive::Dispatcher;
+use crate::packets::revocations;
 use crate::packets::service::Service;
 use crate::packets::sockets::{SocketId, Sockets};
 use crate::packets::stop::Stop;
 use crate::targets;
 use replication_member::GatedOutcome;
+use server_rules::Revocation;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender};
@@ -59,11 +62,13 @@ pub(crate) struct Overflow<F: Family> {
     pub(crate) socket_id: SocketId,
     pub(crate) outbox: Outbox<F>,
     pub(crate) received_at: Instant,
+    /// The revocations of replies that have already been sent.
+    revocations: Vec<Revocation>,
 }
 
 impl<F: Family> Overflow<F> {
     pub(crate) fn empty(socket_id: SocketId, received_at: Instant) -> Self {
-        Overflow { socket_id, outbox: Outbox::default(), received_at }
+        Overflow { socket_id, outbox: Outbox::default(), received_at, revocations: Vec::new() }
     }
 
     pub(crate) fn replies_len(&self) -> usize {
@@ -91,11 +96,13 @@ pub(crate) fn send_overflow<P: LeaseBackend, F: Family>(
     loop {
         let timeout = if stop.is_requested() { STOP_CHECK_EVERY } else { Duration::MAX };
         match waiting.recv_timeout(timeout) {
-            Ok(next) => {
+            Ok(mut next) => {
                 sockets.send(next.socket_id, &next.outbox, next.received_at, &mut counters, None);
                 service.health.note_refused(counters.refused.take());
                 counters.flush();
                 service.remove_pending(next.replies_len());
+                next.revocations.append(&mut counters.revocations);
+                revocations::propose(&service.backend, next.revocations);
             }
             Err(RecvTimeoutError::Timeout) => {
                 let waited = stopped_at.get_or_insert_with(Instant::now).elapsed();
@@ -135,13 +142,14 @@ fn send_due<P: LeaseBackend, F: Family>(dispatcher: &Dispatcher<P, F>) {
         }));
         let Replies { outbox, counters, .. } = replies;
         let socket_id = batches[0].socket_id;
-        let mut unsent = Overflow { socket_id, outbox: Outbox::default(), received_at: oldest };
+        let mut unsent = Overflow::empty(socket_id, oldest);
         match added {
             Ok(()) => sockets.send(socket_id, outbox, oldest, counters, Some(&mut unsent.outbox)),
             Err(_) => tracing::error!(target: targets::TRANSMIT, "dhcp.batch_panicked"),
         }
         outbox.clear();
-        if unsent.replies_len() > 0 {
+        unsent.revocations = std::mem::take(&mut counters.revocations);
+        if unsent.replies_len() > 0 || !unsent.revocations.is_empty() {
             unsent.hand_over(service, overflow);
         }
     }

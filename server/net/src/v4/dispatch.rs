@@ -19,7 +19,7 @@ use crate::v4::dhcpd_line;
 use crate::v4::outcomes::PendingOutcome;
 use crate::v4::prefetch::prefetch_leases;
 use crate::v4::prober::ProbeResult;
-use crate::v4::reply_address::{answer_address, on_link, reply_address};
+use crate::v4::reply_address::{answer_address, on_link, reply_address, routed};
 use crate::v4::routes::ReceivedOn;
 use replication_ledger::{Command, LedgerView, Octets, Settings};
 use replication_member::Observation;
@@ -109,7 +109,7 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
                 service.recent.relay_sources.add(source, at_millis);
                 last_relay = source;
             }
-            let (findings, is_answered) = (context.findings.take(), result.is_ok());
+            let findings = context.findings.take();
             if let (Some(limit), Err(_)) = (findings.default_limit, &result) {
                 counters.refused_by_default(limit);
                 output.limit_events.refused(limit, (&parsed).into(), Instant::now());
@@ -137,10 +137,6 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
                     }
                     output.recent.extend(recent);
                 }
-            }
-            if let Some(revocation) = findings.revocation.filter(|_| is_answered) {
-                output.commands.push(revocation.command());
-                output.pending.add_revocation(service.dhcpd_log.is_some());
             }
         }
     });
@@ -238,7 +234,12 @@ fn process<P: LeaseBackend>(
         // A reply without an address to which it could go is broadcast.
         let yiaddr = if is_always_broadcast { Ipv4Addr::UNSPECIFIED } else { yiaddr };
         let to = reply_address(message, message_type, yiaddr, source_port, received_on.ports);
-        if received_on.link.is_some() { on_link(to, message) } else { to }
+        match received_on.link {
+            Some(_) => on_link(to, message),
+            // Its subnet can overlap that of an attached link, as with a VPN or proxy ARP.
+            None if context.findings.get().has_relayed_lease => routed(to),
+            None => to,
+        }
     };
     let via = || match received_on.socket_id {
         SocketId::Link(link) => sockets.links[link].name().to_owned(),
@@ -296,7 +297,9 @@ fn process<P: LeaseBackend>(
             let message_type = plan.message_type();
             let to = to(message_type, plan.yiaddr(), plan.is_always_broadcast());
             let route = sockets.route(received_on.socket_id, to, datagram.local)?;
-            output.outbox.put(route, message_type, |buffer| encode(&plan, buffer, counters));
+            let start = output.outbox.octets.len();
+            encode(&plan, &mut output.outbox.octets, counters);
+            output.outbox.post(start, route, message_type, context.findings.get().revocation);
             service.log(line(message_type, plan.yiaddr()).flatten());
             Ok(MessageResult::from_plan(&plan))
         }
@@ -329,6 +332,7 @@ fn process<P: LeaseBackend>(
                 request: KeptDatagram::new(datagram, &mut output.pending.requests),
                 ack_to: to(ack.message_type(), ack.yiaddr(), ack.is_always_broadcast()),
                 nak_to: to(Some(MessageType::Nak), Ipv4Addr::UNSPECIFIED, false),
+                revocation: context.findings.get().revocation,
             });
             Ok(MessageResult::Proposed)
         }

@@ -13,7 +13,7 @@ use crate::v4::reply_address::ReplyAddress;
 use replication_ledger::{Outcome, VpnAddress};
 use replication_member::GatedOutcome;
 use server_rules::{
-    Answer, ClientMessage, DropReason, HeldAck, HeldAcks, Offers, PendingReply, answer,
+    Answer, ClientMessage, DropReason, HeldAck, HeldAcks, Offers, PendingReply, Revocation, answer,
 };
 use server_wire::MessageType;
 use std::net::Ipv4Addr;
@@ -34,13 +34,6 @@ pub(crate) struct Pending {
 }
 
 impl Pending {
-    /// Adds the place of a command that has no message and no log line of its own.
-    pub(crate) fn add_revocation(&mut self, has_log: bool) {
-        self.outcomes.push(PendingOutcome::Revocation);
-        self.messages.push(None);
-        self.lines.extend(has_log.then_some(None));
-    }
-
     pub(crate) fn take(&mut self) -> Pending {
         let (outcomes, messages) = (self.outcomes.split_off(0), self.messages.split_off(0));
         Pending {
@@ -61,14 +54,14 @@ pub(crate) enum PendingOutcome {
         ack: HeldAck,
         ack_to: ReplyAddress,
         nak_to: ReplyAddress,
+        /// The lease that ends if a DHCPNAK is sent instead.
+        revocation: Option<Revocation>,
         from: Option<LocalAddress>,
         /// It is in [`Pending::requests`]. `None` if this is not its first decision.
         request: Option<KeptDatagram<Dhcp4>>,
     },
     /// There is no reply.
     Record { declined: Option<VpnAddress> },
-    /// The DHCPNAK does not depend on this command.
-    Revocation,
 }
 
 /// Checks every outcome and puts the replies into the outbox.
@@ -139,11 +132,10 @@ fn add_reply<E>(
     outbox: &mut Outbox<Dhcp4>,
     offers: &mut Offers,
 ) -> Result<CommandResult, DropReason> {
-    let (pending, ack, ack_to, nak_to, from) = match pending_outcome {
-        PendingOutcome::Ack { pending, ack, ack_to, nak_to, from, .. } => {
-            (pending, ack, ack_to, nak_to, from)
+    let (pending, ack, ack_to, nak_to, revocation, from) = match pending_outcome {
+        PendingOutcome::Ack { pending, ack, ack_to, nak_to, revocation, from, .. } => {
+            (pending, ack, ack_to, nak_to, revocation, from)
         }
-        PendingOutcome::Revocation => return Ok(CommandResult::Recorded),
         PendingOutcome::Record { declined } => return report(*declined, &outcome.outcome),
     };
     // Now the ledger shows who has the address, so the offer is not needed.
@@ -161,7 +153,8 @@ fn add_reply<E>(
         }
         Answer::Drop(reason) => return Err(reason),
     };
-    outbox.post(start, sockets.route(batch.socket_id, *to, *from)?, message_type);
+    let revocation = revocation.filter(|_| message_type == Some(MessageType::Nak));
+    outbox.post(start, sockets.route(batch.socket_id, *to, *from)?, message_type, revocation);
     Ok(result)
 }
 

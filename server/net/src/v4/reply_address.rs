@@ -104,6 +104,17 @@ pub(crate) fn on_link(address: ReplyAddress, request: &Message<'_>) -> ReplyAddr
     }
 }
 
+/// Changes the address of a reply to a client that is not on an attached link.
+// [H-16] A broadcast cannot reach this client, so its DHCPNAK takes the path of a DHCPACK.
+pub(crate) fn routed(address: ReplyAddress) -> ReplyAddress {
+    match address {
+        ReplyAddress::Broadcast { port, near } if !near.is_unspecified() => {
+            ReplyAddress::Unicast(SocketAddrV4::new(near, port))
+        }
+        _ => address,
+    }
+}
+
 /// Returns `chaddr` if it is the Ethernet address of one host.
 fn ethernet_of(header: &Header) -> Option<EthernetAddress> {
     let octets: EthernetAddress = header.chaddr().try_into().ok()?;

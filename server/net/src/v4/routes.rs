@@ -5,7 +5,7 @@ use crate::packets::local_address::LocalAddress;
 use crate::packets::outbox::Recipient;
 use crate::packets::sockets::{ReplyRoute, SocketId, Sockets};
 use crate::v4::Dhcp4;
-use crate::v4::reply_address::{Ports, ReplyAddress};
+use crate::v4::reply_address::{Ports, ReplyAddress, routed};
 use server_link::LinkAddress;
 use server_rules::DropReason;
 use std::net::{Ipv4Addr, SocketAddrV4};
@@ -66,14 +66,18 @@ impl Sockets<Dhcp4> {
             (ReplyAddress::Hardware(..), SocketId::Udp(_)) => Err(DropReason::NoPath),
             (ReplyAddress::Unicast(to), _) => Ok(ReplyRoute::Ip(to, from)),
             (ReplyAddress::Broadcast { port, near }, _) => {
-                let to = SocketAddrV4::new(Ipv4Addr::BROADCAST, port);
+                let broadcast = SocketAddrV4::new(Ipv4Addr::BROADCAST, port);
                 let link = match socket_id {
                     SocketId::Link(link) => Some(link),
                     // The kernel would choose a link by its routes, and not by the client's
                     // address.
                     SocketId::Udp(_) => self.links.iter().position(|link| link.has_beside(near)),
                 };
-                link.map_or(Ok(ReplyRoute::Ip(to, None)), |link| frame(link, to, None))
+                match (link, routed(to)) {
+                    (Some(link), _) => frame(link, broadcast, None),
+                    (None, ReplyAddress::Unicast(client)) => Ok(ReplyRoute::Ip(client, from)),
+                    (None, _) => Ok(ReplyRoute::Ip(broadcast, None)),
+                }
             }
         }
     }

@@ -472,7 +472,8 @@ fn a_reply_that_finds_a_full_socket_during_the_stop_is_sent() {
     thread::scope(|scope| {
         scope.spawn(move || send_overflow(service, &sockets, &waiting, &stop));
         thread::sleep(3 * STOP_CHECK_EVERY);
-        let late = Overflow { socket_id: SocketId::Udp(0), outbox, received_at: Instant::now() };
+        let mut late = Overflow::empty(SocketId::Udp(0), Instant::now());
+        late.outbox = outbox;
         overflow.send(late).expect("the thread waits for pending outcomes");
     });
     assert_eq!(relay.recv(&mut [0; 8]).expect("the reply"), 1);

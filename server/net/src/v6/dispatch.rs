@@ -177,6 +177,7 @@ impl<P: LeaseBackend> Batch<'_, P> {
             start,
             self.received_on.route(datagram, packet),
             MessageType::LEASEQUERY_REPLY.as_str(),
+            None,
         );
         let kind = answered.kind.map_or("unclear", LeasequeryKind::as_str);
         self.counters.answered_query("rfc5007", kind, answered.result.as_str());

@@ -67,7 +67,7 @@ pub(crate) fn add_replies<P: LeaseBackend>(
         let (start, reply) = (outbox.octets.len(), &message.reply);
         let result = match answer(reply, &mut outcomes, replies, &mut offers, &mut outbox.octets) {
             Answer::Reply => {
-                outbox.post(start, message.route, reply.summary().message_type.as_str());
+                outbox.post(start, message.route, reply.summary().message_type.as_str(), None);
                 report(reply);
                 service.log(message.lines.drain(..));
                 Ok(reply.summary())

@@ -77,8 +77,13 @@ pub(super) fn request<'m, V: LedgerView>(
     let address = VpnAddress { vpn: vpn.ok_or(DropReason::NoSubnet)?, ip: address };
     let binding = binding_of(request, address, context);
     let intent = verify(request, state, (address, binding), context, offers)?;
-    // The reply for a lease that the configuration no longer permits is a DHCPNAK. If the promise
-    // succeeds after all, it makes the ledger refuse the revocation.
+    if state == RequestState::Renewing
+        && binding.is_some_and(|binding| !binding.giaddr.is_unspecified())
+    {
+        context.has_relayed_lease();
+    }
+    // The reply for a lease that the configuration no longer permits is a DHCPNAK, unless the
+    // configuration changes again before the promise is applied.
     if let Some(binding) = binding
         && !Layout::of(context.view).admits_holder(binding)
         && origin::check_place(binding, request, context).is_ok()
