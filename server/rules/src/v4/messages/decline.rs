@@ -1,15 +1,15 @@
 //! DHCPDECLINE (RFC 2131 section 4.3.3).
 
 use super::Decided;
+use super::holder::lease_of_sender;
 use crate::allocation::offers::Offers;
 use crate::allocation::quarantine::end_declined;
 use crate::context::DecisionContext;
 use crate::intent::Intent;
 use crate::v4::request::Request;
 use crate::v4::responsibility::{self, Addressee};
-use crate::v4::{origin, other_key, subnet_selection};
 use crate::why::drop_reason::DropReason;
-use replication_ledger::{BindingState, ClientRules, LedgerView, VpnAddress};
+use replication_ledger::{ClientRules, LedgerView, VpnAddress};
 
 /// Returns the duration of the quarantine. If the address is in no subnet any more, it is the usual
 /// one.
@@ -38,14 +38,8 @@ pub(super) fn decline<'m, V: LedgerView>(
         }
         Addressee::Several | Addressee::Me => {}
     }
-    other_key::recognize(request, context, offers);
-    let vpn = subnet_selection::vpn_of_holder(request, address, context);
-    let address = VpnAddress { vpn: vpn.ok_or(DropReason::NoSubnet)?, ip: address };
-    let binding = context.view.binding(address).filter(|binding| {
-        binding.client == request.client && binding.state == BindingState::Active
-    });
-    let binding = binding.ok_or(DropReason::UnknownClient)?;
-    origin::check_place(binding, request, context)?;
+    let binding = lease_of_sender(request, address, context, offers)?;
+    let address = binding.address;
     let subnet = context.settings().subnet_of(address);
     let pool_len = subnet.map_or(0, |subnet| context.index.pool_len(context.settings(), subnet));
     let seconds = quarantine_seconds(address, context);

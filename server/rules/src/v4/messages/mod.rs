@@ -4,6 +4,7 @@
 mod bootp;
 mod decline;
 mod discover;
+mod holder;
 mod inform;
 mod release;
 mod repeat;

@@ -1,14 +1,14 @@
 //! DHCPRELEASE (RFC 2131 section 4.3.4).
 
 use super::Decided;
+use super::holder::lease_of_sender;
 use crate::allocation::offers::Offers;
 use crate::context::DecisionContext;
 use crate::intent::Intent;
 use crate::v4::request::Request;
 use crate::v4::responsibility::{self, Addressee};
-use crate::v4::{origin, other_key, subnet_selection};
 use crate::why::drop_reason::DropReason;
-use replication_ledger::{BindingState, Command, LedgerView, VpnAddress};
+use replication_ledger::{Command, LedgerView};
 
 /// Ends the lease without a reply. The record keeps the client, which can get the same address
 /// again.
@@ -36,15 +36,8 @@ pub(super) fn release<'m, V: LedgerView>(
         }
         Addressee::Several | Addressee::Me => {}
     }
-    other_key::recognize(request, context, offers);
-    // The message is a unicast, usually without a relay agent that would name the VPN.
-    let vpn = subnet_selection::vpn_of_holder(request, address, context);
-    let address = VpnAddress { vpn: vpn.ok_or(DropReason::NoSubnet)?, ip: address };
-    let binding = context.view.binding(address).filter(|binding| {
-        binding.client == request.client && binding.state == BindingState::Active
-    });
-    let binding = binding.ok_or(DropReason::UnknownClient)?;
-    origin::check_place(binding, request, context)?;
+    let binding = lease_of_sender(request, address, context, offers)?;
+    let address = binding.address;
     let base_index = binding.changed_index;
     offers.release(address.vpn, &request.client);
     Ok(Intent::Record(Command::Release { address, client: request.client.clone(), base_index }))
