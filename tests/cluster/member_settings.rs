@@ -60,3 +60,23 @@ fn log_lines_have_a_message_and_get_a_priority_only_for_journald() -> Result<()>
     ensure!(object["message"] == message && object["timestamp"].is_string(), "{line}");
     Ok(())
 }
+
+#[test]
+fn an_unknown_log_level_fails_the_check_but_the_member_starts_with_its_warnings() -> Result<()> {
+    let mut cluster = Cluster::unformed(1, false)?;
+    let member = &mut cluster.members[0];
+    member.extend_config("[log]\nlevel = \"warning\"\n")?;
+    let file = member.config_path().display().to_string();
+    let checked = member.command(&["config", "check", "--member", &file])?;
+    crate::formation::refused(&checked, &["member.toml:", "log.level", "`warning`"])?;
+
+    member.start()?;
+    wait_for_lines(member, "setting=\"log.level\"", 1)?;
+    ensure!(!member.log().contains("member_started"), "the level is not warn: {}", member.log());
+    member.stop()?;
+
+    member.set_environment("LEASEHOLD_LOG", "notice");
+    member.start()?;
+    wait_for_lines(member, "setting=\"LEASEHOLD_LOG\"", 1)?;
+    wait_for_lines(member, "member_started", 1)
+}

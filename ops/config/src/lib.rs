@@ -18,6 +18,7 @@ mod hosts;
 mod hosts6;
 pub mod labels;
 pub mod limits;
+mod log_filter;
 mod member;
 mod member_overrides;
 mod network;
@@ -35,9 +36,10 @@ pub use ca_names::{CaNames, ca_name};
 pub use host_dry_run::HostDryRun;
 pub use host_entry::{HostBoot, HostEntry, HostEntry6};
 pub use hosts::{HostReader, changed_host, host, host_entry, host_keys, limit_to_own_subnet};
+pub use log_filter::LogFilter;
 pub use member::{
     AdminConfig, Dhcp6Config, DhcpConfig, LeasequeryConfig, LogConfig, LogFormat, MemberConfig,
-    PeerConfig, TlsFiles, member, member_with,
+    PeerConfig, TlsFiles, member, member_with, member_with_warnings,
 };
 pub use member_overrides::MemberOverrides;
 pub use network::hooks::event_kind;

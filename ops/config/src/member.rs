@@ -230,6 +230,18 @@ pub fn member_with(
     text: &str,
     overrides: &MemberOverrides,
 ) -> Result<MemberConfig, InvalidFile> {
+    member_with_warnings(file, text, overrides).map(|(config, _)| config)
+}
+
+/// Like [`member_with`], and also returns the mistakes with which a member still starts.
+///
+/// # Errors
+/// Those of [`member_with`].
+pub fn member_with_warnings(
+    file: &str,
+    text: &str,
+    overrides: &MemberOverrides,
+) -> Result<(MemberConfig, Vec<crate::Problem>), InvalidFile> {
     let base = Path::new(file).parent().unwrap_or(Path::new("")).to_owned();
     let mut text = Overridden::new(text);
     overrides.apply_to(&mut text);
@@ -237,7 +249,7 @@ pub fn member_with(
     let table = text.parse(&problems);
     let config = table.as_ref().and_then(|table| read(Section::root(table, &problems), &base));
     drop(table);
-    problems.conclude(file, config).map(|(config, _)| config)
+    problems.conclude(file, config)
 }
 
 fn read(mut root: Section<'_>, base: &Path) -> Option<MemberConfig> {
@@ -650,12 +662,17 @@ fn read_log(mut section: Section<'_>) -> LogConfig {
         })
     });
     let level = section.take("level").and_then(|item| {
-        item.parse(|text| {
+        let level = item.parse(|text| {
             let filter: Result<tracing_subscriber::EnvFilter, _> = text.parse();
             filter.map(|_| text.to_owned()).map_err(|_| {
                 format!("`{text}` is not a valid log level; use error, warn, info, debug or trace")
             })
-        })
+        })?;
+        // Earlier releases accepted any word, so this must not keep a member from starting.
+        if let Some(problem) = crate::LogFilter::new(&level).problem {
+            item.warn(problem);
+        }
+        Some(level)
     });
     let leases = section.take("leases").and_then(|item| item.boolean()).unwrap_or(usual.leases);
     let leases6 = section.take("leases6").and_then(|item| item.boolean()).unwrap_or(usual.leases6);

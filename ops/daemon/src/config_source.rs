@@ -1,7 +1,7 @@
 //! Reads the settings of a member from member.toml and the environment.
 
 use crate::error::ServeError;
-use ops_config::{MemberConfig, MemberOverrides};
+use ops_config::{InvalidFile, MemberConfig, MemberOverrides};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
@@ -44,5 +44,18 @@ impl ConfigSource {
     /// The settings have problems.
     pub fn parse(&self, name: &str, text: &str) -> Result<MemberConfig, ServeError> {
         ops_config::member_with(name, text, &self.overrides).map_err(ServeError::InvalidConfig)
+    }
+
+    /// Like [`ConfigSource::parse`], but also fails for mistakes with which a member still starts.
+    ///
+    /// # Errors
+    /// The settings have problems or mistakes.
+    pub fn check(&self, name: &str, text: &str) -> Result<MemberConfig, ServeError> {
+        match ops_config::member_with_warnings(name, text, &self.overrides) {
+            Ok((config, problems)) if problems.is_empty() => Ok(config),
+            Ok((_, problems)) => Err(InvalidFile { file: name.to_owned(), problems }),
+            Err(invalid) => Err(invalid),
+        }
+        .map_err(ServeError::InvalidConfig)
     }
 }

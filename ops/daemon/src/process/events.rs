@@ -55,6 +55,11 @@ pub const COVERAGE_NOT_STORED: &str = "coverage_not_stored";
 pub const TREND_NOT_STORED: &str = "trend_not_stored";
 /// The file with the audit trail or the activity charts cannot be written.
 pub const RECORDS_NOT_STORED: &str = "records_not_stored";
+/// One of these files exists, but cannot be read.
+pub const STATE_FILE_UNREADABLE: &str = "state_file_unreadable";
+
+/// `log.level` or `LEASEHOLD_LOG` has a mistake.
+pub const LOG_LEVEL_INVALID: &str = "log_level_invalid";
 
 /// A member with `[bootstrap]` cannot take its next step.
 pub const BOOTSTRAP_WAITS: &str = "bootstrap_waits";
@@ -223,6 +228,18 @@ pub const EVENTS: &[(&str, &str)] = &[
         TREND_NOT_STORED,
         "Cannot save the daily pool utilization. Clients are not affected, but the 30-day trend \
          may have gaps after a restart.",
+    ),
+    (
+        STATE_FILE_UNREADABLE,
+        "Cannot read the file named in the `file` field, so this member starts without its \
+         records. Leases and clients are not affected. The file is kept: `moved_to` is its new \
+         path, or `not_moved` explains why it is still in place. Check the disk and the file's \
+         permissions. To use the file again, stop the member and move the file back.",
+    ),
+    (
+        LOG_LEVEL_INVALID,
+        "The log level is invalid, so the member uses the level named in `reason`. Correct the \
+         setting named in the `setting` field, and restart the member.",
     ),
     (
         BOOTSTRAP_WAITS,

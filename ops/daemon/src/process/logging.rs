@@ -4,9 +4,9 @@ use super::audit_hook::AuditHook;
 use super::log_fields::QuotedFields;
 use super::log_lines::Completed;
 use super::old_names::WithOldEvents;
-use super::targets;
+use super::{events, targets};
 use crate::error::ServeError;
-use ops_config::{LogConfig, LogFormat};
+use ops_config::{LogConfig, LogFilter, LogFormat};
 use std::io::{self, IsTerminal};
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::SubscriberInitExt;
@@ -16,14 +16,25 @@ use tracing_subscriber::{EnvFilter, fmt};
 /// Its log is written only if LEASEHOLD_LOG or `log.level` names it.
 const QUIET: &str = "openraft";
 
+/// The environment variable that overrides `log.level`.
+pub const VARIABLE: &str = "LEASEHOLD_LOG";
+
+/// Returns the value of [`VARIABLE`], if it is set.
+pub fn level_override() -> Option<String> {
+    std::env::var(VARIABLE).ok().filter(|level| !level.is_empty())
+}
+
 /// Writes events from now on, in this format. The environment variable `LEASEHOLD_LOG` overrides
 /// the level.
 ///
 /// # Errors
 /// It was called before in this process.
 pub fn install(config: &LogConfig) -> Result<AuditHook, ServeError> {
-    let level = std::env::var("LEASEHOLD_LOG").ok().filter(|level| !level.is_empty());
-    let filter = filter(level.as_deref().unwrap_or(&config.level));
+    let (setting, level) = match level_override() {
+        Some(level) => (VARIABLE, LogFilter::new(&level)),
+        None => ("log.level", LogFilter::new(&config.level)),
+    };
+    let filter = filter(&level.directives);
     let builder = tracing_subscriber::fmt().with_env_filter(filter).with_writer(io::stderr);
     let (format, is_for_journald) = (config.format, is_journald());
     let text = fmt::format().with_target(false).with_ansi(io::stderr().is_terminal());
@@ -51,7 +62,11 @@ pub fn install(config: &LogConfig) -> Result<AuditHook, ServeError> {
                 .try_init()
         }
     };
-    installed.map(|()| audit).map_err(|_| ServeError::InstalledTwice { what: "the log writer" })
+    installed.map_err(|_| ServeError::InstalledTwice { what: "the log writer" })?;
+    if let Some(reason) = level.problem {
+        tracing::warn!(target: targets::SERVE, event = events::LOG_LEVEL_INVALID, setting, reason);
+    }
+    Ok(audit)
 }
 
 fn completed<F>(lines: F, format: LogFormat, is_for_journald: bool) -> Completed<WithOldEvents<F>> {

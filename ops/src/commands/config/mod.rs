@@ -16,7 +16,9 @@ use ops_api::config::{
     CONFIG_HISTORY_PATH, CONFIG_PATH, CONFIG_ROLLBACK_PATH, Config, ConfigEffect, ConfigHistory,
     ConfigOutcome, ConfigRevisionEntry, ConfigRollback,
 };
+use ops_config::LogFilter;
 use ops_daemon::config_source::ConfigSource;
+use ops_daemon::process::logging;
 use ops_daemon::error::chain;
 use ops_daemon::tls::pem;
 use replication_ledger::{ConfigChange, Settings, Settings6, VpnAddress};
@@ -140,7 +142,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
             for file in files {
                 let text = ops_config::input::read_text(&file);
                 let text = text.with_context(|| format!("cannot read {}", file.display()))?;
-                let config = ConfigSource::new(None).parse(&file.display().to_string(), &text)?;
+                let config = ConfigSource::new(None).check(&file.display().to_string(), &text)?;
                 check_named_files(&config).with_context(|| file.display().to_string())?;
                 println!("{}: valid", file.display());
             }
@@ -227,10 +229,13 @@ fn warn_of_hidden_effect(api: &AdminClient, text: &str) -> bool {
     }
 }
 
-/// Opens the files that a member.toml names.
+/// Opens the files that a member.toml names, and checks the log level in the environment.
 fn check_named_files(config: &ops_config::MemberConfig) -> Result<()> {
     let mut problems: Vec<String> =
         pem::problems(config).iter().map(|problem| chain(problem)).collect();
+    if let Some(problem) = logging::level_override().and_then(|level| LogFilter::new(&level).problem) {
+        problems.push(format!("${}: {problem}", logging::VARIABLE));
+    }
     if let Some(path) = &config.admin.token_file {
         let tokens = std::fs::File::open(path);
         // The error does not stop a member, and `leasehold token new` makes a new one.
