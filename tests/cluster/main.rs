@@ -6,6 +6,7 @@ mod automation;
 mod backup;
 mod bootstrap;
 mod bulk_truth;
+mod byte_order_marks;
 mod certificates;
 mod clock_skew;
 mod commands;

@@ -6,7 +6,10 @@ use std::io::{self, ErrorKind, Read};
 use std::os::unix::fs::FileTypeExt;
 use std::path::Path;
 
-/// Reads a configuration, a key or a secret.
+/// Some Windows editors write this invisible character at the beginning of a file.
+pub const BYTE_ORDER_MARK: char = '\u{feff}';
+
+/// Reads a text file as it is written.
 ///
 /// # Errors
 /// The file is unreadable, too large, or not UTF-8.
@@ -14,12 +17,26 @@ pub fn read_text(path: impl AsRef<Path>) -> io::Result<String> {
     utf8(read_file(File::open(path)?, CONFIG_LEN_MAX)?)
 }
 
-/// Reads standard input like [`read_text`].
+/// Reads a secret, a key or a certificate. A byte order mark is not part of it.
+///
+/// # Errors
+/// Those of [`read_text`].
+pub fn read_secret(path: impl AsRef<Path>) -> io::Result<String> {
+    Ok(without_byte_order_mark(&read_text(path)?).to_owned())
+}
+
+/// Reads standard input like [`read_secret`].
 ///
 /// # Errors
 /// Those of [`read_text`].
 pub fn read_stdin() -> io::Result<String> {
-    utf8(read_stream(io::stdin(), 0, CONFIG_LEN_MAX)?)
+    let text = utf8(read_stream(io::stdin(), 0, CONFIG_LEN_MAX)?)?;
+    Ok(without_byte_order_mark(&text).to_owned())
+}
+
+/// Removes the byte order marks at the beginning of a text.
+pub fn without_byte_order_mark(text: &str) -> &str {
+    text.trim_start_matches(BYTE_ORDER_MARK)
 }
 
 /// Reads at most `limit` bytes. Pipes and devices have limits of their own, because their size is

@@ -18,7 +18,7 @@ pub(crate) fn from_stdin(name: &str) -> Result<String> {
 /// Reads a password from a file, or from the terminal. `argument` names the file.
 pub(crate) fn password(argument: &str, file: Option<&Path>) -> Result<String> {
     if let Some(path) = file {
-        let text = ops_config::input::read_text(path)
+        let text = ops_config::input::read_secret(path)
             .with_context(|| format!("{argument}: cannot read {}", path.display()))?;
         return not_empty(&text)
             .with_context(|| format!("{argument}: {} is empty", path.display()));

@@ -48,7 +48,7 @@ pub(crate) struct Bootstrap {
 /// The file cannot be read, or has no usable secret.
 pub fn read_secret(config: &BootstrapConfig, role: Role) -> Result<BootstrapSecret, ServeError> {
     let (key, path) = ("bootstrap.secret_file", &config.secret_file);
-    let secret = BootstrapSecret::parse(&pem::read(key, path)?);
+    let secret = BootstrapSecret::parse(&pem::read_as_written(key, path)?);
     match secret.map_err(|reason| pem::unusable(key, path, reason))? {
         secret if secret.is_derived() && role == Role::Server => {
             let reason = "the file contains a witness secret, but a server needs the cluster \
@@ -162,19 +162,25 @@ impl Bootstrap {
     }
 
     async fn call(&self, api: &Api, other: &ListedMember) -> Result<Answer, String> {
-        let key =
-            self.secret.key_of(if other.role == Role::Witness { &other.name } else { &self.name });
-        let probe = Probe { name: self.name.clone(), called: other.name.clone() };
-        let (address, sealing_key) = (other.address.to_string(), key.clone());
-        let message = move |binding| protocol::seal(&probe, &sealing_key, Side::Caller, binding);
-        let called =
-            api.backend.call(|it| async move { it.call_for_bootstrap(&address, message).await });
-        let (bytes, binding) =
-            called.await.map_err(|error| format!("is not responding ({})", chain(&error)))?;
-        let answer = protocol::open(&bytes, |_| key, Side::Called, binding);
+        let key_owner = if other.role == Role::Witness { &other.name } else { &self.name };
+        for key in self.secret.keys_of(key_owner) {
+            let probe = Probe { name: self.name.clone(), called: other.name.clone() };
+            let (address, sealing_key) = (other.address.to_string(), key.clone());
+            let message =
+                move |binding| protocol::seal(&probe, &sealing_key, Side::Caller, binding);
+            let called = api
+                .backend
+                .call(|it| async move { it.call_for_bootstrap(&address, message).await });
+            let (bytes, binding) =
+                called.await.map_err(|error| format!("is not responding ({})", chain(&error)))?;
+            if let Some((answer, _)) = protocol::open(&bytes, |_| vec![key], Side::Called, binding)
+            {
+                return Ok(answer);
+            }
+        }
         let unproven = "has a different name or secret, or does not list this \
                         member in `bootstrap.members`";
-        answer.map(|(answer, _)| answer).ok_or_else(|| unproven.to_owned())
+        Err(unproven.to_owned())
     }
 
     /// Completes a creation that was interrupted, and applies the first configuration. Returns true
@@ -202,7 +208,7 @@ impl Bootstrap {
             return Ok(false);
         }
         let name = path.display().to_string();
-        let text = blocking(move || pem::read("bootstrap.network", &path)).await;
+        let text = blocking(move || pem::read_as_written("bootstrap.network", &path)).await;
         let first = config::NewConfig {
             text: text.map_err(|error| chain(&error))?,
             replaces: None,
@@ -226,10 +232,10 @@ impl Bootstrap {
 
     /// Returns `None` for a caller that is not listed, or does not prove the secret.
     async fn answer(&self, api: &Api, message: &[u8], binding: SessionBinding) -> Option<Vec<u8>> {
-        let key_for = |probe: &Probe| {
-            self.secret.key_of(if self.role == Role::Witness { &self.name } else { &probe.name })
+        let keys_for = |probe: &Probe| {
+            self.secret.keys_of(if self.role == Role::Witness { &self.name } else { &probe.name })
         };
-        let (probe, key) = protocol::open(message, key_for, Side::Caller, binding)?;
+        let (probe, key) = protocol::open(message, keys_for, Side::Caller, binding)?;
         let caller = self.config.listed(&probe.name).filter(|_| probe.called == self.name)?;
         let answer = match (api.backend.member.cluster_id(), self.role) {
             (None, _) => Answer::Empty(decisions::list_of(&self.config)),

@@ -207,7 +207,12 @@ fn read_key(key: &'static str, path: &Path) -> Result<String, ServeError> {
     Ok(text)
 }
 
-pub(crate) fn read(key: &'static str, path: &Path) -> Result<String, ServeError> {
+/// Reads a secret, a key or a certificate. A byte order mark is not part of it.
+fn read(key: &'static str, path: &Path) -> Result<String, ServeError> {
+    Ok(ops_config::input::without_byte_order_mark(&read_as_written(key, path)?).to_owned())
+}
+
+pub(crate) fn read_as_written(key: &'static str, path: &Path) -> Result<String, ServeError> {
     let mut read = ops_config::input::read_text(path);
     if read.as_ref().is_err_and(|error| error.kind() == ErrorKind::PermissionDenied) {
         let copies = [copy_of_unit(path), credential(path)];

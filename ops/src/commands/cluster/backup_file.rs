@@ -5,6 +5,7 @@ use super::password_encryption::{self, DecryptingReader, EncryptingWriter, Passw
 use crate::terminal::progress::{CommandProgress, CountedReader, CountedWriter};
 use age::stream::StreamReader;
 use anyhow::{Context, Result, bail};
+use ops_config::input::BYTE_ORDER_MARK;
 use replication_raft::{Entropy, SystemClock};
 use std::cell::RefCell;
 use std::fs::{self, File};
@@ -98,12 +99,19 @@ impl BackupFile {
         let file = File::open(path).with_context(failed)?;
         let is_age = age_encryption::is_encrypted(file).with_context(failed)?;
         let salt = File::open(path).and_then(password_encryption::salt_of).with_context(failed)?;
-        let encryption = match salt {
-            Some(salt) => Encryption::Format6(PasswordKey::new(&password()?, salt)),
-            None if is_age => Encryption::Age { password: password()? },
-            None => Encryption::None,
+        if salt.is_none() && !is_age {
+            return BackupFile::with_encryption(path, Encryption::None);
+        }
+        let unlock_with = |password: String| match salt {
+            Some(salt) => {
+                BackupFile::with_encryption(path, Encryption::Format6(PasswordKey::new(&password, salt)))
+            }
+            None => BackupFile::with_encryption(path, Encryption::Age { password }),
         };
-        BackupFile::with_encryption(path, encryption)
+        let password = password()?;
+        // Up to release 0.3.0, the byte order mark of a password file was part of the password.
+        let marked = format!("{BYTE_ORDER_MARK}{password}");
+        unlock_with(password).or_else(|error| unlock_with(marked).map_err(|_| error))
     }
 
     /// Checks that the secret fits the file.
@@ -169,6 +177,17 @@ mod tests {
                 assert_eq!(io::read_to_string(backup.open()?)?, "leases", "{version}");
             }
         }
+        Ok(())
+    }
+
+    #[test]
+    fn a_password_that_began_with_a_byte_order_mark_still_opens_its_backup() -> Result<()> {
+        let folder = tempfile::tempdir()?;
+        let path = folder.path().join("backup");
+        let encryption = Encryption::for_version(8, "\u{feff}password".to_owned())?;
+        BackupFile::write(&path, encryption, |to| Ok(io::copy(&mut &b"leases"[..], to)?))?;
+        let backup = BackupFile::unlock(&path, || Ok("password".to_owned()))?;
+        assert_eq!(io::read_to_string(backup.open()?)?, "leases");
         Ok(())
     }
 }

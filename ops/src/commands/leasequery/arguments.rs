@@ -404,7 +404,7 @@ fn key(arguments: &Arguments) -> Result<QueryKey> {
 
 fn authenticator(arguments: &Arguments) -> Result<Option<Authenticator>> {
     let Some(path) = &arguments.secret_file else { return Ok(None) };
-    let text = ops_config::input::read_text(path)
+    let text = ops_config::input::read_secret(path)
         .with_context(|| format!("--secret-file: cannot read {}", path.display()))?;
     let octets = value::identifier(text.trim_end_matches(['\r', '\n']))
         .map_err(|reason| anyhow::anyhow!("--secret-file: {}: {reason}", path.display()))?;

@@ -12,7 +12,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 /// The file cannot be read, or has no secret. The error does not show its content.
 pub(crate) fn authenticator(file: &SecretFile) -> Result<Authenticator> {
     let place = format!("leasequery.secret_file: {}", file.path.display());
-    let text = ops_config_file::input::read_text(&file.path).with_context(|| {
+    let text = ops_config_file::input::read_secret(&file.path).with_context(|| {
         format!("{place}: cannot read the file; check that the service account has read permission")
     })?;
     let secret = parse(&text, file.id).with_context(|| {

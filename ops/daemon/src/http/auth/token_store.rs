@@ -215,7 +215,7 @@ fn read_local(authorization: &Path, entropy: &dyn Entropy) -> Result<SecretHash,
 /// # Errors
 /// The file cannot be read, or does not have exactly one secret.
 pub fn read_secret(path: &Path) -> io::Result<String> {
-    parse_secret(&ops_config::input::read_text(path)?)
+    parse_secret(&ops_config::input::read_secret(path)?)
 }
 
 /// Does the same as [`read_secret`] with the content of a file.
