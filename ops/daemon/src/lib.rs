@@ -16,6 +16,8 @@ mod dhcp;
 mod disk_space;
 pub mod error;
 mod feed;
+#[cfg(test)]
+mod golden;
 mod handover;
 mod history;
 pub mod http;

@@ -32,3 +32,32 @@ pub(crate) enum ServerQuestion {
     /// The shared records that the sender lacks. A witness answers this, too.
     Records(RecordsRequest),
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::golden::check_message;
+    use replication_ledger::{EventId, Timestamp};
+
+    /// `Paths` and `Records` are pinned in the modules of their payloads.
+    #[test]
+    fn questions_are_encoded_as_released() {
+        let event = |index| EventId { at: Timestamp(1_800_000_000_000), index, number: 3 };
+        let history = ServerQuestion::History;
+        for (name, question) in [
+            ("question-why", ServerQuestion::Why(vec![1, 2])),
+            ("question-history-since", history(HistoryQuestion::Since)),
+            ("question-history-after", history(HistoryQuestion::After(vec![3, 4]))),
+            ("question-history-events", history(HistoryQuestion::Events(event(5), event(600)))),
+            ("question-replies", ServerQuestion::Replies),
+            ("question-console-url", ServerQuestion::ConsoleUrl),
+            ("question-token-file", ServerQuestion::TokenFile),
+            ("question-findings", ServerQuestion::Findings),
+            ("question-relay-sources", ServerQuestion::RelaySources),
+            ("question-why6", ServerQuestion::Why6(vec![7, 8])),
+            ("question-relay-sources6", ServerQuestion::RelaySources6),
+        ] {
+            check_message(name, &question);
+        }
+    }
+}

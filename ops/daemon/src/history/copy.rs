@@ -176,3 +176,20 @@ async fn ask(
 fn decode<T: DeserializeOwned>(answer: &[u8]) -> Result<T, String> {
     encoding::decode(answer, "another member's lease history").map_err(|error| error.to_string())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::golden::check_message;
+
+    #[test]
+    fn answers_are_encoded_as_released() {
+        let at = Timestamp(1_800_000_000_000);
+        let records: Vec<HistoryRecord> = vec![(vec![1, 2], vec![3])];
+        check_message("history-since", &Some(at));
+        check_message("history-records", &records);
+        let missing = EventId { at, index: 4, number: 5 };
+        let next = EventId { at, index: 600, number: 7 };
+        check_message("history-events", &Events { has_last: true, missing, records, next });
+    }
+}

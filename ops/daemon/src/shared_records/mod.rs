@@ -10,6 +10,8 @@ pub(crate) mod audit;
 mod chart;
 pub(crate) mod exchange;
 pub(crate) mod files;
+#[cfg(test)]
+mod golden_tests;
 mod sample;
 #[cfg(test)]
 mod tests;
