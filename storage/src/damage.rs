@@ -102,7 +102,10 @@ impl Aside {
     }
 
     /// Moves the files and folders of the data directory here whose names are chosen.
-    pub(crate) fn take(&self, is_chosen: impl Fn(&str) -> bool) -> Result<(), StorageError> {
+    ///
+    /// # Errors
+    /// If the disk fails.
+    pub fn take(&self, is_chosen: impl Fn(&str) -> bool) -> Result<(), StorageError> {
         let take = || {
             for entry in fs::read_dir(&self.data_dir)? {
                 let name = entry?.file_name();

@@ -63,6 +63,7 @@ mod routed_site;
 mod scheduled_backup;
 mod secrets;
 mod single_sign_on;
+mod state_files;
 mod subnets;
 mod subnets6;
 mod takeover;

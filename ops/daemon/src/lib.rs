@@ -34,6 +34,7 @@ mod running_member;
 pub mod secrets;
 pub mod serve;
 mod shared_records;
+mod state_file;
 pub mod tls;
 mod usage;
 mod usage6;

@@ -51,14 +51,18 @@ async fn measure(inventory: &Arc<Inventory>, running: &RunningMember, unsaved: &
 
 async fn persist(inventory: &Inventory, data_dir: &Path, unsaved: &Notify) {
     let directory = data_dir.to_owned();
-    for (id, days) in blocking(move || trend_file::read(&directory)).await.unwrap_or_default() {
+    let (mut file, stored) = blocking(move || trend_file::open(&directory)).await;
+    for (id, days) in stored {
         lock(&inventory.trends).entry(id).or_default().days = days;
     }
     loop {
         unsaved.notified().await;
         let samples =
             lock(&inventory.trends).iter().map(|(id, it)| (*id, it.days.clone())).collect();
-        let directory = data_dir.to_owned();
-        blocking(move || trend_file::write(&directory, &samples)).await;
+        file = blocking(move || {
+            trend_file::write(&mut file, &samples);
+            file
+        })
+        .await;
     }
 }

@@ -4,6 +4,7 @@
 //! pure function whose result the API, the metrics, `status` and `drain` share.
 
 pub(crate) mod check;
+mod coverage_file;
 pub(crate) mod relays;
 pub(crate) mod report;
 pub(crate) mod watch;
@@ -44,5 +45,7 @@ pub(crate) fn evidence(
     })
 }
 
+#[cfg(test)]
+mod golden_tests;
 #[cfg(test)]
 mod tests;

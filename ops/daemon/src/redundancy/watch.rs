@@ -1,10 +1,9 @@
 //! Copies the reports of all servers, and keeps relay coverage across restarts.
 
+use super::coverage_file::CoverageFile;
 use super::relays::Relay;
 use super::report::{Abilities, Cursor, OwnPaths, ServerReport};
 use crate::http::state::blocking;
-use crate::private_file;
-use crate::process::{events, targets};
 use crate::questions::ServerQuestion;
 use crate::running_member::RunningMember;
 use crate::verdict::findings::Findings;
@@ -14,12 +13,10 @@ use replication_ledger::{LedgerView, MemberId, Role, Version};
 use server_rules::coverage::{ClientPath, Coverage, PathLog};
 use server_rules::limits::PATH_CONFIRMATION_MILLIS;
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 use storage::encoding;
 
-const FILE: &str = "relay-coverage";
 const READ_INTERVAL: Duration = Duration::from_secs(5);
 /// The abilities of a server count for this long.
 const REPORT_LIFETIME: Duration = Duration::from_secs(15);
@@ -46,8 +43,8 @@ pub(crate) struct CoverageWatch {
     state: Mutex<State>,
     /// It is locked during a round.
     cursors: tokio::sync::Mutex<BTreeMap<MemberId, Cursor>>,
-    /// The file, and the DHCP addresses of this server as a text. It is locked while it is written.
-    file: Mutex<Option<(PathBuf, String)>>,
+    /// It is locked while it is written.
+    file: Mutex<Option<CoverageFile>>,
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -58,20 +55,15 @@ impl CoverageWatch {
     /// Reads the file of the last run, unless it is missing or damaged. A server with other
     /// addresses starts without paths, because relay agents may still use the old ones.
     pub(crate) fn open(config: &MemberConfig) -> CoverageWatch {
-        let v4 = config.dhcp.as_ref().map(|it| (&it.listen, &it.interfaces, &it.vrf, it.server_id));
-        let v6 = config.dhcp6.as_ref().map(|it| (&it.listen, &it.interfaces, &it.vrf));
-        let (path, addresses) = (config.data_dir.join(FILE), format!("{v4:?} {v6:?}"));
-        let stored =
-            std::fs::read(&path).ok().and_then(|bytes| encoding::decode(&bytes, FILE).ok());
-        let (stored_addresses, coverage): (String, Coverage) = stored.unwrap_or_default();
+        let (file, coverage, has_same_addresses) = CoverageFile::open(config);
         let mut watch = CoverageWatch::default();
         watch.own.is_off = !config.relay_coverage;
-        if stored_addresses == addresses {
+        if has_same_addresses {
             *watch.own.log.lock() = PathLog::restore(coverage.paths_of(config.id));
         }
         lock(&watch.state).coverage = coverage;
-        lock(&watch.state).coverage.update(config.id, Vec::new(), stored_addresses != addresses);
-        *lock(&watch.file) = Some((path, addresses));
+        lock(&watch.state).coverage.update(config.id, Vec::new(), !has_same_addresses);
+        *lock(&watch.file) = Some(file);
         watch
     }
 
@@ -184,20 +176,17 @@ impl CoverageWatch {
             let servers = view.globals().servers().filter(|(_, server)| !server.removed);
             (Vec::from_iter(servers.map(|(id, _)| id)), view.globals().log_time.at)
         });
-        let file = lock(&self.file);
-        let Some((path, addresses)) = file.as_ref().filter(|_| !known.is_empty()) else { return };
+        let mut file = lock(&self.file);
+        let Some(file) = file.as_mut().filter(|_| !known.is_empty()) else { return };
         self.own.log.lock().expire(now);
         let bytes = {
             let mut state = lock(&self.state);
             state.coverage.expire(&known, now);
             state.has_news = false;
-            if state.coverage.paths().next().is_none() && !path.exists() {
-                return;
-            }
-            encoding::encode(&(addresses, &state.coverage))
+            file.encode(&state.coverage)
         };
-        if let Err(error) = private_file::write(path, bytes) {
-            tracing::warn!(target: targets::SERVE, event = events::COVERAGE_NOT_STORED, %error);
+        if let Some(bytes) = bytes {
+            file.write(&bytes);
         }
     }
 }

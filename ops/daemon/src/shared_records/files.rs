@@ -3,13 +3,13 @@
 use super::{Run, SharedRecords, State};
 use crate::http::state::blocking;
 use crate::metrics::last_backup;
-use crate::private_file;
 use crate::process::{events, targets};
+use crate::state_file::StateFile;
 use ops_config::MemberConfig;
 use ops_console::replies::ReplyCounters;
 use replication_ledger::{Role, Timestamp};
 use serde::de::DeserializeOwned;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use storage::encoding;
@@ -21,11 +21,12 @@ const ACTIVITY_INTERVAL: Duration = Duration::from_secs(300);
 /// A burst of changes is written at most this often.
 const WRITE_PAUSE: Duration = Duration::from_secs(2);
 
-/// The records, and the directory that stores them.
+/// The records, and the files that store them.
 pub(crate) struct RecordFiles {
     pub(crate) records: Arc<SharedRecords>,
-    /// Locked while a file is written.
-    directory: Mutex<PathBuf>,
+    /// Each file is locked while it is written.
+    activity: Mutex<StateFile>,
+    audit: Mutex<StateFile>,
 }
 
 impl RecordFiles {
@@ -37,12 +38,14 @@ impl RecordFiles {
     }
 
     pub(super) fn load(records: SharedRecords, directory: &Path) -> RecordFiles {
+        let (activity, stored_activity) = open(directory, ACTIVITY_FILE);
+        let (audit, stored_audit) = open(directory, AUDIT_FILE);
         let mut state = records.state();
-        (state.activity, state.last_backup) = read(directory, ACTIVITY_FILE);
+        (state.activity, state.last_backup) = stored_activity;
         state.last_backup = state.last_backup.max(last_backup::newest(directory));
-        state.audit = read(directory, AUDIT_FILE);
+        state.audit = stored_audit;
         drop(state);
-        RecordFiles { records: Arc::new(records), directory: Mutex::new(directory.to_owned()) }
+        RecordFiles { records: Arc::new(records), activity, audit }
     }
 
     /// Writes the files as the records change. Runs until it is aborted.
@@ -70,24 +73,27 @@ impl RecordFiles {
     }
 
     fn write_activity(&self) {
-        self.write(ACTIVITY_FILE, |state| encoding::encode(&(&state.activity, state.last_backup)));
+        self.write(&self.activity, |state| encoding::encode(&(&state.activity, state.last_backup)));
     }
 
     fn write_audit(&self) {
-        self.write(AUDIT_FILE, |state| encoding::encode(&state.audit));
+        self.write(&self.audit, |state| encoding::encode(&state.audit));
     }
 
-    fn write(&self, file: &str, encode: fn(&State) -> Vec<u8>) {
-        let directory = self.directory.lock().unwrap_or_else(PoisonError::into_inner);
+    fn write(&self, file: &Mutex<StateFile>, encode: fn(&State) -> Vec<u8>) {
+        let mut file = file.lock().unwrap_or_else(PoisonError::into_inner);
         let bytes = encode(&self.records.state());
-        if let Err(error) = private_file::write(&directory.join(file), bytes) {
+        if let Err(error) = file.write(&bytes) {
+            let file = file.name;
             tracing::warn!(target: targets::SERVE, event = events::RECORDS_NOT_STORED, file, %error);
         }
     }
 }
 
-/// A missing or damaged file counts as empty, because it must not keep a server from starting.
-fn read<T: DeserializeOwned + Default>(directory: &Path, file: &'static str) -> T {
-    let bytes = std::fs::read(directory.join(file)).unwrap_or_default();
-    encoding::decode(&bytes, file).unwrap_or_default()
+fn open<T: DeserializeOwned + Default>(
+    directory: &Path,
+    name: &'static str,
+) -> (Mutex<StateFile>, T) {
+    let (file, content) = StateFile::open(directory, name, |bytes| encoding::decode(bytes, name));
+    (Mutex::new(file), content.unwrap_or_default())
 }
