@@ -15,6 +15,7 @@ jobs:
       matrix:
         part:
           - simulate
+          - depth
           - properties
           - mutations
           - fuzz

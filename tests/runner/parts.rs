@@ -290,6 +290,17 @@ pub(crate) const PARTS: &[Part] = &[
         ..LONG
     },
     Part {
+        name: "depth",
+        about: "openraft with 40 seeds, and the properties of the lease table with 60 cases",
+        setup: "export SIMULATE_SEEDS=40 PROPTEST_CASES=60",
+        steps: &[
+            Rust(Suite("simulated"), "promises_hold_under_whatever_chance_brings"),
+            Rust(Suite("storage"), "table::"),
+        ],
+        profile: "dev",
+        ..LONG
+    },
+    Part {
         name: "properties",
         about: "the unit tests, with 500 new cases for each property",
         setup: "export PROPTEST_CASES=500 PROPTEST_RNG_SEED=$SRANDOM; env | grep ^PROPTEST",
