@@ -41,7 +41,7 @@ help:
 	@echo "                  These parts of test-long are also targets:"
 	@echo "                  $(LONG_PARTS) audit"
 	@echo "make console      test the web console in Chromium (CONSOLE_PICTURES=FOLDER saves screenshots)"
-	@echo "make upgrade      test rolling upgrades from 0.1.0 and 0.2.0; needs root"
+	@echo "make upgrade      test rolling upgrades from every release; needs root"
 	@echo "make machines     test the optimized packages in containers and QEMU; needs root"
 	@echo "make bench        measure speed against Kea and dhcpd, and write docs/develop/performance.md; needs"
 	@echo "                  root (BASELINE=COMMIT compares with a commit; BENCH_OPTIONS=--help lists more)"
@@ -91,7 +91,7 @@ console: build
 	@$(RUNNER) test-long browser
 
 upgrade: build
-	@$(RUNNER) test-long upgrade-0.1.0 upgrade-0.2.0
+	@$(RUNNER) test-long upgrade-0.1.0 upgrade-0.2.0 upgrade-0.3.0
 
 machines: build
 	@$(RUNNER) test-long packages

@@ -29,6 +29,7 @@ jobs:
           - soak
           - upgrade-0.1.0
           - upgrade-0.2.0
+          - upgrade-0.3.0
           - imports
           - imports6
           - differential6

@@ -1,4 +1,4 @@
-//! A rolling upgrade with two real programs: a released one (0.1.0 or 0.2.0), and this one.
+//! A rolling upgrade with two real programs: a released one (0.1.0 or later), and this one.
 //!
 //! A cluster of the old release is upgraded member by member under load. One server is set back
 //! twice: once after a drain, and once after it was killed with promises in its journal. In the end
@@ -22,7 +22,7 @@ use crate::stage::{NETWORK, Shape, Stage};
 
 const RATE: f64 = 300.0;
 /// The release and the format of this program.
-const NEW: (&str, u64) = (env!("CARGO_PKG_VERSION"), 8);
+const NEW: (&str, u64) = (env!("CARGO_PKG_VERSION"), 9);
 const PREFIX_LENGTH: u8 = 56;
 const ROUTER_SEED: u64 = 1;
 /// The server that is upgraded first, and set back.
@@ -43,9 +43,12 @@ impl Release {
         let output = std::process::Command::new(program).arg("--version").output();
         let output = output.with_context(|| format!("cannot run {}", program.display()))?;
         let (version, format, refusal) = match String::from_utf8(output.stdout)?.trim() {
-            "leasehold 0.1.0" => ("0.1.0", 6, "has format [0, 0, 0, 11], this program needs 9"),
+            "leasehold 0.1.0" => ("0.1.0", 6, "has format [0, 0, 0, 12], this program needs 9"),
             "leasehold 0.2.0" => {
-                ("0.2.0", 7, "has layout 11, and the newest that this program opens is 10")
+                ("0.2.0", 7, "has layout 12, and the newest that this program opens is 10")
+            }
+            "leasehold 0.3.0" => {
+                ("0.3.0", 8, "layout version 12, but this release supports only versions up to 11")
             }
             other => bail!("{} is not a known release: `{other}`", program.display()),
         };

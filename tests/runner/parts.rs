@@ -396,6 +396,12 @@ pub(crate) const PARTS: &[Part] = &[
         ..UPGRADE
     },
     Part {
+        name: "upgrade-0.3.0",
+        about: "the same from 0.3.0",
+        old_release: Some("8658ed8b"),
+        ..UPGRADE
+    },
+    Part {
         name: "imports",
         about: "2,100 generated configurations (IMPORT_COUNT, IMPORT_SEED)",
         steps: &[Script(
@@ -545,6 +551,21 @@ mod tests {
         let listed = workflow.lines().filter_map(|line| line.strip_prefix("          - "));
         let parts = select(Tier::Long, &[]).unwrap();
         assert_eq!(Vec::from_iter(listed), Vec::from_iter(parts.iter().map(|part| part.name)));
+    }
+
+    #[test]
+    fn make_upgrade_covers_every_release() {
+        let makefile = include_str!("../../Makefile");
+        let recipe = makefile.split("\nupgrade:").nth(1).and_then(|rule| rule.lines().nth(1));
+        let changelog = include_str!("../../CHANGELOG.md");
+        let headings = changelog.lines().filter_map(|line| line.strip_prefix("## "));
+        let releases: Vec<&str> = headings.filter(|heading| !heading.contains(' ')).collect();
+        assert!(releases.contains(&"0.1.0"), "{releases:?}");
+        for release in releases {
+            let name = format!("upgrade-{release}");
+            assert!(recipe.unwrap().contains(&name), "`make upgrade` lacks {name}");
+            assert!(select(Tier::Long, &[name]).unwrap()[0].old_release.is_some());
+        }
     }
 
     #[test]
