@@ -1,14 +1,16 @@
-# Leasehold. `make demo` and `make test` do everything by themselves on a fresh Debian machine.
+# Leasehold. `make demo` and `make test` install what they need; see docs/CONTRIBUTING.md.
 
 # Outside the clone, so that dependencies are compiled once for all clones; it need not exist.
 CACHE := $(if $(XDG_CACHE_HOME),$(XDG_CACHE_HOME),$(HOME)/.cache)
 export CARGO_TARGET_DIR ?= $(CACHE)/leasehold/target
-# Where rustup puts cargo; a shell that was open before the installation does not know.
-export PATH := $(HOME)/.cargo/bin:$(PATH)
+
+SHELL := bash
+# Selects the Rust toolchain in each recipe, because an earlier one may just have installed it.
+WITH_RUST := . storage/build-env.sh &&
 
 # cargo with the cached RocksDB, which it compiles first if need be.
 CARGO := storage/bin/cargo
-RUNNER = $(CARGO_TARGET_DIR)/debug/leasehold-tests $(if $(TEST_PROFILE),--profile $(TEST_PROFILE))
+RUNNER = $(WITH_RUST) $(CARGO_TARGET_DIR)/debug/leasehold-tests $(if $(TEST_PROFILE),--profile $(TEST_PROFILE))
 
 DEMO_OPTIONS ?=
 # How many seconds of demo traffic the charts of `make pictures` show.
@@ -24,7 +26,7 @@ TEST_PROFILE ?=
 # Parts of test-long that are also targets.
 LONG_PARTS := simulate mutations endurance soak imports alerts fuzz schemathesis
 
-.PHONY: help toolchain compilers build demo package test test-system test-long $(LONG_PARTS)
+.PHONY: help compilers build demo package test test-system test-long $(LONG_PARTS)
 .PHONY: upgrade machines audit bench console docs pictures lint lint-clippy lint-others fix shell
 
 help:
@@ -50,12 +52,10 @@ help:
 	@echo "make fix          format the code, and apply clippy's fixes"
 	@echo "make shell        open a shell in which cargo uses the same RocksDB and target folder as make"
 
-toolchain:
+compilers:
+	@tests/install-packages.sh build
 	@tests/install-toolchain.sh
 	@tests/claim-target.sh
-
-compilers: toolchain
-	@tests/install-packages.sh build
 
 # The example makes cargo choose the same features of all crates as for tests: both are one build.
 build: compilers
@@ -96,12 +96,12 @@ upgrade: build
 machines: build
 	@$(RUNNER) test-long packages
 
-audit: toolchain
+audit: compilers
 	@tests/install-cargo-deny.sh
-	@cargo deny fetch db || { echo "Nothing was checked: the advisory database on github.com is unreachable." >&2; exit 1; }
-	cargo deny check --disable-fetch advisories
+	@$(WITH_RUST) cargo deny fetch db || { echo "Nothing was checked: the advisory database on github.com is unreachable." >&2; exit 1; }
+	$(WITH_RUST) cargo deny check --disable-fetch advisories
 
-bench: toolchain
+bench: compilers
 	BASELINE='$(BASELINE)' tests/bench/run.sh $(BENCH_OPTIONS)
 
 # The other linters use one core at most, so they run beside clippy. With `make -j`, cargo would
@@ -114,17 +114,17 @@ lint-clippy: compilers
 	$(CARGO) clippy --locked --workspace --test '*' -- -D warnings
 
 lint-others: compilers
-	cargo fmt --all --check
+	$(WITH_RUST) cargo fmt --all --check
 	@tests/install-cargo-deny.sh
-	cargo deny check licenses bans sources
+	$(WITH_RUST) cargo deny check licenses bans sources
 	tests/lint/run.sh
 	tests/lint/run-test.sh
 
 fix: compilers
-	cargo fmt --all
+	$(WITH_RUST) cargo fmt --all
 	$(CARGO) clippy --workspace --all-targets --fix --allow-dirty --allow-staged
-	cargo fmt --all
+	$(WITH_RUST) cargo fmt --all
 	PRETTIER=--write tests/lint/run.sh
 
 shell: compilers
-	@PATH="$(CURDIR)/storage/bin:$$PATH" "$${SHELL:-bash}"
+	@$(WITH_RUST) PATH="$(CURDIR)/storage/bin:$$PATH" "$${SHELL:-bash}"

@@ -15,6 +15,9 @@
 #   ROCKSDB_JOBS     compilers at a time; default: one for each core, fewer where memory is short
 # Exit status: that of COMMAND, or 1 if RocksDB could not be compiled.
 set -euo pipefail
+root=$(cd "$(dirname "$0")/.." && pwd)
+# shellcheck source=build-env.sh
+. "$root/storage/build-env.sh"
 
 UNITS=6
 # Peak memory of g++ for one unit, with a margin.
@@ -38,7 +41,6 @@ fi
 # A library that an outer run of this script chose may have the other optimization level.
 [ -z "${ROCKSDB_LIB_DIR:-}" ] || [ "$ROCKSDB_LIB_DIR" = "${LEASEHOLD_CACHED_ROCKSDB:-}" ] || exec "$@"
 
-root=$(cd "$(dirname "$0")/.." && pwd)
 read -ra compiler <<<"${CXX:-c++}"
 read -ra own_flags <<<"${CXXFLAGS:-}"
 # What build.rs of the crate passes on Linux with our one optional feature, lz4.
@@ -59,31 +61,6 @@ source_of() {
   dirname "$manifest"
 }
 
-# In a container, /proc/meminfo describes the host, and the limit is that of a control group.
-available_kib() {
-  local kib group limit file
-  kib=$(sed -n 's/^MemAvailable: *\([0-9]*\) kB$/\1/p' /proc/meminfo)
-  group=$(sed -n 's/^0:://p' /proc/self/cgroup)
-  local limits=(/sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes)
-  while [[ $group == /?* ]]; do
-    limits+=("/sys/fs/cgroup$group/memory.max")
-    group=${group%/*}
-  done
-  for file in "${limits[@]}"; do
-    limit=$(cat "$file" 2>/dev/null) || continue
-    if [[ $limit =~ ^[0-9]+$ ]] && ((limit / 1024 < kib)); then kib=$((limit / 1024)); fi
-  done
-  echo "$kib"
-}
-
-default_jobs() {
-  local cores fitting
-  cores=$(nproc)
-  fitting=$(($(available_kib) / KIB_PER_JOB))
-  ((fitting > 0)) || say "less than $((KIB_PER_JOB / 1024)) MiB of memory are free; the compiler may need swap"
-  echo $((fitting < 1 ? 1 : fitting < cores ? fitting : cores))
-}
-
 # Prints a line every 15 seconds, until its standard input is closed.
 show_progress() {
   local compiled
@@ -95,8 +72,10 @@ show_progress() {
 
 # Leaves librocksdb.a in $folder. Units that an interrupted run has finished are not compiled again.
 compile() {
-  local host crate lz4 files size unit jobs=${ROCKSDB_JOBS:-$(default_jobs)}
+  local host crate lz4 files size unit jobs=${ROCKSDB_JOBS:-$(jobs_that_fit $KIB_PER_JOB)}
   [[ $jobs =~ ^[1-9][0-9]*$ ]] || fail "ROCKSDB_JOBS must be a number of 1 or more, not \"$jobs\""
+  (($(available_kib || echo $KIB_PER_JOB) >= KIB_PER_JOB)) ||
+    say "less than $((KIB_PER_JOB / 1024)) MiB of memory are free; the compiler may need swap"
   host=$(rustc -vV | sed -n 's/^host: //p')
   metadata=$(cargo metadata --locked --format-version 1 --filter-platform "$host" \
     --manifest-path "$root/Cargo.toml")
@@ -142,7 +121,7 @@ key=$({
   echo "$(locked_version lz4-sys) $UNITS ${compiler[*]} ${flags[*]}"
   "${compiler[@]}" "${own_flags[@]}" -dM -E -x c++ /dev/null | LC_ALL=C sort
 } | sha256sum | cut -c 1-16) || fail "${compiler[*]} does not work with CXXFLAGS=${CXXFLAGS:-}"
-folder=$(realpath -m "${XDG_CACHE_HOME:-$HOME/.cache}/leasehold/rocksdb/$version-$key")
+folder=$(realpath -m "$LEASEHOLD_CACHE/rocksdb/$version-$key")
 
 if [ ! -e "$folder/librocksdb.a" ]; then
   mkdir -p "$folder"

@@ -1,71 +1,47 @@
 #!/usr/bin/env bash
-# install-toolchain.sh: makes sure that a Rust toolchain new enough for this workspace is there, with
-# clippy and rustfmt. In this order: what is there; rustup, if that is there; Debian's package of it,
-# if this release has one; the official installer, if it can be reached.
+# install-toolchain.sh: installs a private Rust toolchain into the cache, unless the user's own is
+# new enough. It never changes the user's Rust. storage/build-env.sh selects between the two.
 #
-# Usage: install-toolchain.sh
-# The version wanted is rust-version in Cargo.toml. What rustup installs is found in ~/.cargo/bin.
-# Exit status: 0 cargo is new enough now, 1 it could not be had; the message says what to do.
+# Usage: install-toolchain.sh      (after `install-packages.sh build`, which provides curl)
+# Exit status: 0 a toolchain is ready, 1 none could be installed.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-export PATH="$HOME/.cargo/bin:$PATH"
+. storage/build-env.sh
 INSTALLER=https://sh.rustup.rs
-WANTED=$(sed -n 's/^rust-version = "\(.*\)"$/\1/p' Cargo.toml)
+folder=$PRIVATE_RUST
 
-have() { command -v "$1" >/dev/null; }
 say() { echo "install-toolchain.sh: $*" >&2; }
-new_enough() {
-  have cargo || return 1
-  local version
-  version=$(cargo --version 2>/dev/null | cut -d ' ' -f 2) || return 1
-  [ -n "$version" ] && [ "$(printf '%s\n' "$WANTED" "$version" | sort -V | head -n 1)" = "$WANTED" ]
+
+download_and_install() {
+  curl --proto '=https' --tlsv1.2 --silent --show-error --fail --max-time 60 \
+    --output "$folder/rustup-init.sh" "$INSTALLER" || return 1
+  # /tmp may forbid programs. The installer's output would advise editing the shell profile.
+  TMPDIR=$folder RUSTUP_INIT_SKIP_PATH_CHECK=yes sh "$folder/rustup-init.sh" -y --no-modify-path \
+    --default-toolchain "$PINNED_RUST" --profile minimal --component clippy --component rustfmt \
+    </dev/null >"$folder/log" 2>&1 && return
+  tail "$folder/log" >&2
+  return 1
 }
 
-by_rustup() {
-  have rustup || return 1
-  say "installing Rust's stable toolchain with rustup"
-  # A distribution's rustup comes without a default; one that the user chose is left alone unless it
-  # is too old.
-  rustup toolchain install stable --profile minimal -c clippy,rustfmt >&2 &&
-    { new_enough || rustup default stable >&2; }
-}
+rust_is_usable && exit 0
 
-by_package() {
-  local as_root=()
-  if [ "$(id -u)" != 0 ]; then
-    have sudo && sudo -n true 2>/dev/null || return 1
-    as_root=(sudo -n)
-  fi
-  have apt-get && have apt-cache || return 1
-  # A fresh machine may never have fetched its lists.
-  [ -n "$(apt-cache pkgnames rustup 2>/dev/null | grep -x rustup)" ] ||
-    "${as_root[@]}" apt-get update >/dev/null 2>&1 || return 1
-  apt-cache policy rustup 2>/dev/null | grep -q '^ *Candidate: [0-9]' || return 1
-  say "installing Debian's package rustup"
-  "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 \
-    install -y --no-install-recommends rustup >/dev/null && by_rustup
-}
+# All clones share the cache.
+mkdir -p "$(dirname "$folder")"
+exec 9>"$folder.lock"
+flock --nonblock 9 || { say "waiting for another installation of Rust" && flock 9; }
+use_private_rust
+# Otherwise, a rustc further down in PATH could answer for one that is missing here.
+is_complete() { [ -x "$CARGO_HOME/bin/rustc" ] && rust_is_usable; }
+[ -e "$folder/installed" ] && is_complete && exit 0
 
-by_installer() {
-  # curl is among what the build wants installed anyway.
-  have curl || tests/install-packages.sh build || return 1
-  local script
-  script=$(mktemp)
-  if curl --proto '=https' --tlsv1.2 -sSf --max-time 60 "$INSTALLER" -o "$script"; then
-    say "installing rustup and Rust's stable toolchain with $INSTALLER"
-    # Another, older Rust may be on the machine; ours stands before it in the PATH.
-    RUSTUP_INIT_SKIP_PATH_CHECK=yes sh "$script" -y --no-modify-path --profile minimal \
-      --default-toolchain stable -c clippy -c rustfmt >&2
-    rm -f "$script"
-  else
-    rm -f "$script"
-    return 1
-  fi
-}
-
-new_enough && exit 0
-by_rustup || by_package || by_installer || true
-new_enough && exit 0
-say "Rust $WANTED or newer is needed and could not be installed. Install rustup (Debian 13 and newer:"
-say "apt-get install rustup; elsewhere https://rustup.rs), then: rustup default stable"
-exit 1
+say "Rust $MINIMUM_RUST or later was not found. Installing a private Rust $PINNED_RUST into $folder"
+# An interrupted installation starts again.
+rm -f "$folder/installed"
+rm -rf "$RUSTUP_HOME" "${CARGO_HOME:?}/bin"
+mkdir -p "$folder"
+if ! download_and_install || ! is_complete; then
+  say "cannot install Rust $PINNED_RUST. Check the connection to $INSTALLER and"
+  say "https://static.rust-lang.org and try again, or put Rust $MINIMUM_RUST or later in PATH."
+  exit 1
+fi
+touch "$folder/installed"

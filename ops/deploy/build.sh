@@ -16,6 +16,7 @@ case ${TRAINING:=yes} in
   *) TRAINING=$(realpath -qe "$TRAINING") || fail "TRAINING must be yes, no, or a profile's file" ;;
 esac
 cd "$(dirname "$0")/../.."
+. storage/build-env.sh
 target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
 host=$(rustc -vV | sed -n 's/^host: //p')
 server=$target/$host/release/leasehold
@@ -24,7 +25,7 @@ trap 'rm -rf "$work"' EXIT
 
 # The format of profiles changes with some versions of LLVM. An empty program shows that at once.
 find_profdata() {
-  local advice="Run \`rustup component add llvm-tools\`, or build with TRAINING=no."
+  local advice="Run \`rustup component add llvm-tools\` in \`make shell\`, or build with TRAINING=no."
   if [ -z "${LLVM_PROFDATA:-}" ]; then
     LLVM_PROFDATA=$(rustc --print sysroot)/lib/rustlib/$host/bin/llvm-profdata
     if [ ! -x "$LLVM_PROFDATA" ]; then

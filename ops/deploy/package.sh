@@ -15,6 +15,7 @@ programs=$(realpath "$1")
 mkdir -p "$2"
 folder=$(realpath "$2")
 cd "$(dirname "$0")/../.."
+. storage/build-env.sh
 deploy=$PWD/ops/deploy
 MAINTAINER="The Leasehold authors <packages@leasehold.invalid>"
 # That of Enterprise Linux 9.

@@ -19,8 +19,9 @@ if [ ! -e "$tools/installed" ]; then
     micromamba create --quiet --yes --prefix "$tools" --channel conda-forge \
       "mdbook=$MDBOOK" "mdbook-mermaid=$MERMAID"
   else
-    tests/install-toolchain.sh
     tests/install-packages.sh build
+    tests/install-toolchain.sh
+    . storage/build-env.sh
     env -u CARGO_TARGET_DIR CARGO_PROFILE_DEV_DEBUG=0 cargo install --locked --debug --quiet \
       --root "$tools" "mdbook@$MDBOOK" "mdbook-mermaid@$MERMAID"
   fi

@@ -24,6 +24,7 @@ for name in LEASEHOLD_BIN RELAY_BIN BASELINE_BIN; do
   export "$name=$(realpath "${!name}")"
 done
 cd "$(dirname "$0")/../.."
+. storage/build-env.sh
 target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
 bench=$target/release/leasehold-bench
 

@@ -6,6 +6,7 @@
 # only a little, which is enough for tests.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
+. storage/build-env.sh
 commit=$(git rev-parse --quiet --verify "${1:?name a commit}^{commit}") || {
   echo "build.sh: this clone has no commit $1; run: git fetch --unshallow" >&2
   exit 1
