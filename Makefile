@@ -52,8 +52,9 @@ help:
 	@echo "make fix          format the code, and apply clippy's fixes"
 	@echo "make shell        open a shell in which cargo uses the same RocksDB and target folder as make"
 
+# One call finds all missing tools, so that a user without root gets a single command to run.
 compilers:
-	@tests/install-packages.sh build
+	@tests/install-packages.sh build $(if $(filter test%,$(MAKECMDGOALS)),test)
 	@tests/install-toolchain.sh
 	@tests/claim-target.sh
 
@@ -62,7 +63,8 @@ build: compilers
 	$(CARGO) build --locked --workspace --bins --example guard $(TEST_TARGETS)
 
 demo: compilers
-	@[ "$$(id -u)" != 0 ] || tests/install-packages.sh demo
+	@[ "$$(id -u)" != 0 ] || tests/install-packages.sh demo || \
+		echo "The demo continues without the access concentrator and its source guard." >&2
 	$(CARGO) build --locked --workspace --bin leasehold --bin leasehold-relay --example guard
 	$(CARGO_TARGET_DIR)/debug/leasehold demo $(DEMO_OPTIONS)
 

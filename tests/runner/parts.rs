@@ -146,6 +146,7 @@ pub(crate) const PARTS: &[Part] = &[
         steps: &[
             Rust(Remaining, TWO_PER_CORE),
             Script("doc", "storage/bin/cargo test --locked --workspace --doc"),
+            Script("install-packages", "tests/install-packages-test.sh"),
             Script("install-toolchain", "tests/install-toolchain-test.sh"),
             Script("with-rocksdb", "tests/with-rocksdb-test.sh"),
             Script("claim-target", "tests/claim-target-test.sh"),
