@@ -195,16 +195,14 @@ impl<'t> ExpressionReader<'t> {
         if self.depth > DEPTH_MAX {
             return Err("The expression is nested too deeply.".to_owned());
         }
-        let data = self.single()?;
-        self.depth -= 1;
-        if self.takes("+") {
-            return match (data, self.operand()?) {
-                (Data::Constant(one), Data::Constant(other)) => {
-                    Ok(Data::Constant([one, other].concat()))
-                }
-                _ => Err("Leasehold expressions cannot concatenate values.".to_owned()),
-            };
+        let mut data = self.single()?;
+        while self.takes("+") {
+            match (&mut data, self.single()?) {
+                (Data::Constant(octets), Data::Constant(more)) => octets.extend(more),
+                _ => return Err("Leasehold expressions cannot concatenate values.".to_owned()),
+            }
         }
+        self.depth -= 1;
         Ok(data)
     }
 

@@ -1,6 +1,7 @@
 //! Tests of the Kea importer, and the helpers that they share.
 
 mod completeness;
+mod expressions;
 mod options;
 mod settings;
 
@@ -87,18 +88,21 @@ fn an_office_moves_in() {
     );
 }
 
+/// Checks the `match` of a class with this test. An empty `expected` means that it is reported.
+fn check_test(test: &str, expected: &str) {
+    let class = serde_json::json!({"name": "c", "test": test});
+    let text = serde_json::json!({"Dhcp4": {"client-classes": [class]}}).to_string();
+    let import = import(&text).expect("the class is valid");
+    let line = import.network.lines().find(|line| line.starts_with("match = "));
+    let found = line.unwrap_or_default().trim_start_matches("match = ");
+    let found = found.trim_matches(found.chars().next().unwrap_or_default());
+    let is_reported = import.report.count(Weight::Missing) > 0;
+    assert_eq!((found, is_reported), (expected, expected.is_empty()), "{test:.200}");
+}
+
 #[test]
 fn tests_become_expressions_or_are_reported() {
-    let check = |test: &str, expected: &str| {
-        let class = serde_json::json!({"name": "c", "test": test});
-        let text = serde_json::json!({"Dhcp4": {"client-classes": [class]}}).to_string();
-        let import = import(&text).expect("the class is valid");
-        let line = import.network.lines().find(|line| line.starts_with("match = "));
-        let found = line.unwrap_or_default().trim_start_matches("match = ");
-        let found = found.trim_matches(found.chars().next().unwrap_or_default());
-        let is_reported = import.report.count(Weight::Missing) > 0;
-        assert_eq!((found, is_reported), (expected, expected.is_empty()), "{test}");
-    };
+    let check = check_test;
     check("option[host-name].text == 'x'", "option.host-name = \"x\"");
     check("not option[12].hex == 'x'", "option.host-name != \"x\"");
     check(
