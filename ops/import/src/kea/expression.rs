@@ -17,8 +17,17 @@ use server_wire::v6::OptionCode;
 pub(super) enum Data {
     Part(Part),
     Constant(Vec<u8>),
-    /// Octets as text with a separator.
-    Hexadecimal(Part, String),
+    /// A one-octet header field after some zero octets. Kea widens such fields to four octets.
+    Widened {
+        zeros: usize,
+        octet: Part,
+    },
+    /// The result of `hexstring`. Its digits are in lower case, unless `ucase` converted them.
+    Hexadecimal {
+        inner: Box<Data>,
+        separator: Vec<u8>,
+        is_upper: bool,
+    },
     /// The argument of `lcase` or `ucase`, and that conversion.
     Folded(Box<Data>, Fold),
 }
@@ -37,13 +46,17 @@ pub(super) struct ExpressionReader<'t> {
 /// Fields of the header. The interface and the addresses of the datagram have no names here.
 const FIELDS: &[(&str, &str, Kind)] = &[
     ("pkt4.mac", "chaddr", Kind::Octets),
-    ("pkt4.hlen", "hlen", Kind::Number),
-    ("pkt4.htype", "htype", Kind::Number),
     ("pkt4.ciaddr", "ciaddr", Kind::Address),
     ("pkt4.giaddr", "giaddr", Kind::Address),
-    ("pkt4.msgtype", "message-type", Kind::Number),
     ("pkt4.transid", "xid", Kind::Number),
 ];
+
+/// Header fields that have one octet on the wire.
+const WIDENED_FIELDS: &[(&str, &str)] =
+    &[("pkt4.hlen", "hlen"), ("pkt4.htype", "htype"), ("pkt4.msgtype", "message-type")];
+
+/// The length of every number in a Kea expression, in octets.
+const NUMBER_LEN: usize = 4;
 
 const FOLDS: [(&str, Fold); 2] =
     [("lcase", <[u8]>::to_ascii_lowercase), ("ucase", <[u8]>::to_ascii_uppercase)];
@@ -53,14 +66,25 @@ const ONLY_CONSTANTS: &str = "Leasehold expressions can only compare a field wit
 impl Data {
     pub(super) fn equals(self, value: Vec<u8>) -> Answer<Condition> {
         match self {
+            Data::Part(part) if is_whole_number(&part) && value.len() != NUMBER_LEN => {
+                Ok(Condition::NEVER)
+            }
             Data::Part(part) if value.is_empty() => {
                 let absent = Condition::Exists(part.field.clone()).not();
                 Ok(Condition::Any(vec![absent, part.among(vec![value])]))
             }
             Data::Part(part) => Ok(part.among(vec![value])),
-            Data::Hexadecimal(part, separator) => {
-                let octets = hexadecimal(&String::from_utf8_lossy(&value).replace(&separator, ""));
-                Ok(part.among(vec![octets.ok_or("The value is not a valid hexadecimal string.")?]))
+            Data::Widened { zeros, octet } => Ok(match value.split_last() {
+                Some((last, padding)) if padding == vec![0; zeros] => {
+                    octet.among(vec![vec![*last]])
+                }
+                _ => Condition::NEVER,
+            }),
+            Data::Hexadecimal { inner, separator, is_upper } => {
+                match from_hexstring(&value, &separator, is_upper) {
+                    Some(octets) => inner.equals(octets),
+                    None => Ok(Condition::NEVER),
+                }
             }
             Data::Folded(_, fold) if fold(&value) != value => Ok(Condition::NEVER),
             Data::Folded(inner, _) => inner.equals(value),
@@ -71,6 +95,14 @@ impl Data {
     fn slice(self, start: usize, len: Option<usize>) -> Answer<Data> {
         match self {
             Data::Part(part) => Ok(Data::Part(part.slice(start, len))),
+            Data::Widened { zeros, octet } => {
+                let end = len.map_or(usize::MAX, |len| start.saturating_add(len));
+                let kept_zeros = end.min(zeros).saturating_sub(start);
+                Ok(match (start..end).contains(&zeros) {
+                    true => Data::Widened { zeros: kept_zeros, octet },
+                    false => Data::Constant(vec![0; kept_zeros]),
+                })
+            }
             Data::Folded(inner, fold) => Ok(inner.slice(start, len)?.folded(fold)),
             _ => Err("Leasehold expressions support `substring` only on DHCP packet fields and \
                 options."
@@ -82,11 +114,39 @@ impl Data {
         let inner = match self {
             Data::Constant(value) => return Data::Constant(fold(&value)),
             Data::Part(part) => Data::Part(Part { ignores_case: true, ..part }),
+            Data::Widened { zeros, octet } => {
+                Data::Widened { zeros, octet: Part { ignores_case: true, ..octet } }
+            }
             Data::Folded(inner, _) => *inner,
-            Data::Hexadecimal(..) => self,
+            Data::Hexadecimal { inner, separator, .. } => {
+                let is_upper = fold(b"a") == b"A";
+                return Data::Hexadecimal { inner, separator: fold(&separator), is_upper };
+            }
         };
         Data::Folded(Box::new(inner), fold)
     }
+}
+
+/// True for a part that Leasehold compares as a number, so that leading zeros would not count.
+fn is_whole_number(part: &Part) -> bool {
+    part.field.kind == Kind::Number && (part.start, part.end) == (0, None)
+}
+
+/// Returns the octets for which `hexstring` writes exactly this text, if there are any.
+fn from_hexstring(text: &[u8], separator: &[u8], is_upper: bool) -> Option<Vec<u8>> {
+    let digits = if is_upper { b"0123456789ABCDEF" } else { b"0123456789abcdef" };
+    let value_of = |digit: &u8| (0u8..).zip(digits).find(|(_, known)| *known == digit);
+    let mut octets = Vec::new();
+    let mut rest = text;
+    while !rest.is_empty() {
+        if !octets.is_empty() {
+            rest = rest.strip_prefix(separator)?;
+        }
+        let [high, low, tail @ ..] = rest else { return None };
+        octets.push(value_of(high)?.0 << 4 | value_of(low)?.0);
+        rest = tail;
+    }
+    Some(octets)
 }
 
 /// False for standard options whose `.text` differs from their octets, such as numbers.
@@ -172,6 +232,9 @@ impl<'t> ExpressionReader<'t> {
         };
         self.need("==")?;
         match (left, self.operand()?) {
+            (Data::Constant(left), Data::Constant(right)) => {
+                Ok(if left == right { Condition::ALWAYS } else { Condition::NEVER })
+            }
             (data, Data::Constant(value)) | (Data::Constant(value), data) => data.equals(value),
             _ => Err(ONLY_CONSTANTS.to_owned()),
         }
@@ -257,7 +320,11 @@ impl<'t> ExpressionReader<'t> {
             let separator = self.quoted()?;
             self.need(")")?;
             return match inner {
-                Data::Part(part) => Ok(Data::Hexadecimal(part, separator)),
+                Data::Part(_) | Data::Widened { .. } => Ok(Data::Hexadecimal {
+                    inner: Box::new(inner),
+                    separator: separator.into_bytes(),
+                    is_upper: false,
+                }),
                 _ => {
                     Err("`hexstring` can be imported only if its argument is a DHCP packet field \
                     or option."
@@ -276,6 +343,10 @@ impl<'t> ExpressionReader<'t> {
         }
         if let Some((_, name, kind)) = FIELDS.iter().find(|(old, ..)| *old == word) {
             return Ok(Data::Part(Field::new(*name, *kind).whole()));
+        }
+        if let Some((_, name)) = WIDENED_FIELDS.iter().find(|(old, _)| *old == word) {
+            let octet = Field::new(*name, Kind::Number).whole();
+            return Ok(Data::Widened { zeros: NUMBER_LEN - 1, octet });
         }
         if let Some(octets) = word.strip_prefix("0x").and_then(hexadecimal) {
             return Ok(Data::Constant(octets));

@@ -15,3 +15,57 @@ fn long_or_deep_conditions_are_reported() {
         check_test(&format!("{}option[12].exists", link.repeat(20_000)), "");
     }
 }
+
+/// Checks a test that is false for every client. A class without `match` would look like one that
+/// was reported, so the test gets an alternative.
+fn check_false(test: &str) {
+    check_test(&format!("{test} or option[12].exists"), "exists option.host-name");
+}
+
+#[test]
+fn hexstring_matches_only_the_text_that_kea_writes() {
+    let oui = "substring(pkt4.mac, 0, 3)";
+    for test in [
+        format!("hexstring({oui}, ':') == '00:16:3e'"),
+        format!("hexstring({oui}, '') == '00163e'"),
+        format!("hexstring({oui}, '0') == '0001603e'"),
+        format!("hexstring({oui}, ', ') == '00, 16, 3e'"),
+        format!("ucase(hexstring({oui}, 'x')) == '00X16X3E'"),
+        format!("lcase(ucase(hexstring({oui}, '-'))) == '00-16-3e'"),
+    ] {
+        check_test(&test, "chaddr[0..3] = 00:16:3e");
+    }
+    for text in ["00:16:3E", "00-16-3e", "00163e", "0:16:3e", "0016:3e", "00:16:3e:", "00:16:3g"] {
+        check_false(&format!("hexstring({oui}, ':') == '{text}'"));
+    }
+    check_false(&format!("hexstring({oui}, '') == '0x00163e'"));
+    check_false(&format!("hexstring({oui}, '') == '0163e'"));
+    check_false(&format!("ucase(hexstring({oui}, ':')) == '00:16:3e'"));
+    check_test(
+        "hexstring(relay4[1].hex, ':') == ''",
+        "not exists relay.circuit-id or relay.circuit-id = \"\"",
+    );
+}
+
+#[test]
+fn header_numbers_have_four_octets() {
+    check_test("pkt4.htype == 0x00000001", "htype = 1");
+    check_test("substring(pkt4.msgtype, 3, 1) == 0x03", "message-type = 3");
+    check_test("substring(pkt4.hlen, 2, all) == 0x0006", "hlen = 6");
+    check_test("substring(substring(pkt4.hlen, 1, 9), 2, 1) == 0x06", "hlen = 6");
+    check_test("hexstring(pkt4.htype, '') == '00000001'", "htype = 1");
+    check_test("substring(pkt4.htype, 0, 3) == 0x000000 and pkt4.hlen == 6", "hlen = 6");
+    check_test("pkt4.transid == 7", "xid = 7");
+    for test in [
+        "pkt4.htype == 0x01",
+        "pkt4.htype == 257",
+        "pkt4.hlen == 0x0006",
+        "pkt4.msgtype == ''",
+        "pkt4.transid == 0x07",
+        "substring(pkt4.htype, 0, 1) == 0x01",
+        "substring(pkt4.htype, 4, 1) == 0x01",
+        "hexstring(pkt4.htype, '') == '01'",
+    ] {
+        check_false(test);
+    }
+}
