@@ -134,13 +134,13 @@ impl Importer<'_> {
         name: &'n str,
         after_host: &mut BTreeSet<&'n str>,
     ) -> (Turn, Class) {
-        let test = self.class_test(object, name);
+        let mut is_requested =
+            object.is_on("only-if-required") | object.is_on("only-in-additional-list");
+        let test = self.class_test(object, name, is_requested);
         let has_test = test.is_some();
         self.report_failover_class(object, name);
         let built_in = || Some(member(name)).filter(|it| it.members().is_empty());
         let mut condition = test.or_else(built_in).unwrap_or(Condition::Nobody);
-        let mut is_requested =
-            object.is_on("only-if-required") | object.is_on("only-in-additional-list");
         let mut links = self.class_uses.links.remove(name).unwrap_or_default();
         links.dedup();
         if !has_test && condition == Condition::Nobody && !links.is_empty() {
@@ -226,7 +226,13 @@ impl Importer<'_> {
         }
     }
 
-    fn class_test(&mut self, object: KeaObject<'_>, name: &str) -> Option<Condition> {
+    /// `is_late` is true if Kea evaluates the test after it has looked up the reservation.
+    fn class_test(
+        &mut self,
+        object: KeaObject<'_>,
+        name: &str,
+        is_late: bool,
+    ) -> Option<Condition> {
         let (node, text) = (object.get("test")?.node, object.text("test")?);
         if text.contains("relay6[0]") {
             let advice = "This class tests an option that relay agents add. If several relay \
@@ -234,8 +240,8 @@ impl Importer<'_> {
                 the client.";
             self.report.changed(object.place, name, advice);
         }
-        let read =
-            ExpressionReader::new(text, &self.out.network.definitions, self.family).condition();
+        let is_early = !is_late && !text.contains("KNOWN'");
+        let read = ExpressionReader::new(text, self).early(is_early).condition();
         let read = read.and_then(|condition| condition.text().map(|_| condition));
         Some(read.unwrap_or_else(|reason| {
             let advice = format!(

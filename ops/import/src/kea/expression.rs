@@ -2,11 +2,12 @@
 //!
 //! In Kea, a missing option is an empty text. Here it has no value.
 
-use super::Family;
+use super::options::Dictionary;
+use super::{Family, Importer};
 use crate::condition::{Condition, Field, Kind, Part, Relation};
 use crate::limits::DEPTH_MAX;
 use crate::names::{option_code, relay_code, relay_field};
-use crate::option_type::{Atom, ValueType, hexadecimal};
+use crate::option_type::hexadecimal;
 use crate::options::Definitions;
 use crate::v6::options as options6;
 use crate::v6::vendor::ENTERPRISE_LEN;
@@ -39,8 +40,18 @@ type Answer<T> = Result<T, String>;
 pub(super) struct ExpressionReader<'t> {
     rest: &'t str,
     definitions: &'t Definitions,
+    dictionary: &'t Dictionary,
     depth: usize,
     is_ipv6: bool,
+    /// True if Kea has not yet decoded option 43 and the site-specific options.
+    is_early: bool,
+}
+
+/// An option or a sub-option in an expression.
+struct OptionField {
+    field: Field,
+    /// True if `.text` returns its value.
+    is_string: bool,
 }
 
 /// Fields of the header. The interface and the addresses of the datagram have no names here.
@@ -62,6 +73,16 @@ const FOLDS: [(&str, Fold); 2] =
     [("lcase", <[u8]>::to_ascii_lowercase), ("ucase", <[u8]>::to_ascii_uppercase)];
 
 const ONLY_CONSTANTS: &str = "Leasehold expressions can only compare a field with a constant.";
+
+const NOT_A_STRING: &str = "Kea has not decoded this option as a string, so `.text` returned a \
+    formatted description instead of its octets. Check whether the test ever matched, and use \
+    `.hex` to compare the octets.";
+const NO_SUB_OPTIONS: &str = "Kea either had not decoded the sub-options of this option when it \
+    evaluated the test, or decodes them in a format that Leasehold expressions do not support. \
+    Check whether the test ever matched.";
+
+/// The option space of option 82.
+const RELAY_SPACE: &str = "dhcp-agent-options-space";
 
 impl Data {
     pub(super) fn equals(self, value: Vec<u8>) -> Answer<Condition> {
@@ -149,21 +170,21 @@ fn from_hexstring(text: &[u8], separator: &[u8], is_upper: bool) -> Option<Vec<u
     Some(octets)
 }
 
-/// False for standard options whose `.text` differs from their octets, such as numbers.
-fn has_textual_value(field: &Field) -> bool {
-    let value_type = match field.name.split_once('.') {
-        Some(("option", name)) => option_code(name)
-            .and_then(|code| server_wire::OptionCode(code).definition())
-            .map(|known| ValueType::of_format(known.format)),
-        Some(("option6", name)) => options6::option_code(name).map(options6::value_type),
-        _ => None,
-    };
-    value_type.is_none_or(|known| matches!(known.atoms[..], [Atom::Text | Atom::Octets]))
-}
-
 impl<'t> ExpressionReader<'t> {
-    pub(super) fn new(text: &'t str, definitions: &'t Definitions, family: Family) -> Self {
-        ExpressionReader { rest: text, definitions, depth: 0, is_ipv6: family == Family::V6 }
+    pub(super) fn new(text: &'t str, importer: &'t Importer<'_>) -> Self {
+        ExpressionReader {
+            rest: text,
+            definitions: &importer.out.network.definitions,
+            dictionary: &importer.dictionary,
+            depth: 0,
+            is_ipv6: importer.family == Family::V6,
+            is_early: false,
+        }
+    }
+
+    /// Reads a test that Kea may evaluate as soon as a message arrives.
+    pub(super) fn early(self, is_early: bool) -> Self {
+        ExpressionReader { is_early, ..self }
     }
 
     /// Parses a condition.
@@ -244,7 +265,7 @@ impl<'t> ExpressionReader<'t> {
     fn field_or_existence(&mut self) -> Answer<Result<Condition, Data>> {
         self.rest = self.rest.trim_start();
         let before = self.rest;
-        if let Some(field) = self.field()? {
+        if let Some(OptionField { field, .. }) = self.field()? {
             if self.takes(".exists") {
                 return Ok(Ok(Condition::Exists(field)));
             }
@@ -274,7 +295,7 @@ impl<'t> ExpressionReader<'t> {
         if self.rest.starts_with('\'') {
             return self.quoted().map(|text| Data::Constant(text.into_bytes()));
         }
-        if let Some(field) = self.field()? {
+        if let Some(OptionField { field, is_string }) = self.field()? {
             let is_first_text = self.is_ipv6 && (self.takes(".data[0]") || self.takes(".data"));
             if is_first_text && self.takes("[") {
                 return Err(
@@ -283,8 +304,8 @@ impl<'t> ExpressionReader<'t> {
                         .to_owned(),
                 );
             }
-            if self.rest.starts_with(".text") && !has_textual_value(&field) {
-                return Err("Kea converts this option to text before comparing it.".to_owned());
+            if self.rest.starts_with(".text") && !is_string {
+                return Err(NOT_A_STRING.to_owned());
             }
             if is_first_text || self.takes(".hex") || self.takes(".text") {
                 return Ok(Data::Part(field.whole()));
@@ -365,23 +386,32 @@ impl<'t> ExpressionReader<'t> {
 
     /// Parses `option[60]`, `option[43].option[1]`, `relay4[1]`, `vendor[4491]` or
     /// `vendor[4491].option[1]`.
-    fn field(&mut self) -> Answer<Option<Field>> {
+    fn field(&mut self) -> Answer<Option<OptionField>> {
         if self.is_ipv6 {
             return self.field6();
         }
-        let any = |name: String| Ok(Some(Field::new(name, Kind::Any)));
+        let dictionary = self.dictionary;
+        let is_string = |space: &str, code: u8| dictionary.is_string(space, code.into());
+        let found = |name: String, is_string| {
+            Ok(Some(OptionField { field: Field::new(name, Kind::Any), is_string }))
+        };
         if self.takes("relay4[") {
-            let name = self.index()?;
-            return any(relay_field(
-                relay_code(name).ok_or("The expression refers to an unknown sub-option.")?,
-            ));
+            let code = relay_code(self.index()?)
+                .ok_or("The expression refers to an unknown sub-option.")?;
+            return found(relay_field(code), is_string(RELAY_SPACE, code));
         }
         if self.takes("vendor[") {
             let enterprise: u32 =
                 self.index()?.parse().map_err(|_| "Expected an enterprise number.")?;
-            return match self.inner_option()? {
-                Some(code) => any(format!("option.125.{enterprise}.{code}")),
-                None => any(format!("option.125.{enterprise}")),
+            // In Kea, the enterprise number 0 stands for any.
+            return match (enterprise, self.inner_option()?) {
+                (0, None) => found("option.125".to_owned(), false),
+                (0, Some(_)) => Err("A vendor sub-option needs an enterprise number.".to_owned()),
+                (_, None) => found(format!("option.125.{enterprise}"), false),
+                (_, Some(code)) => found(
+                    format!("option.125.{enterprise}.{code}"),
+                    is_string(&format!("vendor-{enterprise}"), code),
+                ),
             };
         }
         if !self.takes("option[") {
@@ -393,10 +423,20 @@ impl<'t> ExpressionReader<'t> {
             .ok()
             .or_else(|| option_code(name))
             .ok_or("The expression refers to an unknown option.")?;
+        // Kea defers decoding these options, because a class can redefine them.
+        let is_decoded = !(self.is_early && matches!(code, 43 | 224..=254));
         match self.inner_option()? {
-            Some(inner) if code == 82 => any(relay_field(inner)),
-            Some(inner) => any(format!("option.{code}.{inner}")),
-            None => any(format!("option.{}", self.definitions.name(code))),
+            Some(inner) if code == 82 => found(relay_field(inner), is_string(RELAY_SPACE, inner)),
+            Some(inner) => match dictionary.sub_option_space(code) {
+                Some(space) if is_decoded && !matches!(code, 124 | 125) => {
+                    found(format!("option.{code}.{inner}"), is_string(&space, inner))
+                }
+                _ => Err(NO_SUB_OPTIONS.to_owned()),
+            },
+            None => found(
+                format!("option.{}", self.definitions.name(code)),
+                is_decoded && is_string("dhcp4", code),
+            ),
         }
     }
 
@@ -415,14 +455,19 @@ impl<'t> ExpressionReader<'t> {
 
     /// Parses `option[15]`, `relay6[0].option[37]`, or a field for [`crate::v6::vendor`]. The
     /// importer reports that our `relay6` is the relay agent nearest to the client.
-    fn field6(&mut self) -> Answer<Option<Field>> {
+    fn field6(&mut self) -> Answer<Option<OptionField>> {
         let vendors = [("vendor-class[", "option.124"), ("vendor[", "option.125")];
         if let Some((_, option)) = vendors.into_iter().find(|(old, _)| self.takes(old)) {
-            let mut name = format!("{option}.{}", self.index()?.replace('*', "0"));
+            let enterprise = self.index()?.replace('*', "0");
+            let mut name = format!("{option}.{enterprise}");
+            let mut is_string = false;
             if self.takes(".option[") {
-                name = format!("{name}.{}", self.index()?);
+                let code = self.index()?;
+                let space = format!("vendor-{enterprise}");
+                is_string = code.parse().is_ok_and(|code| self.dictionary.is_string(&space, code));
+                name = format!("{name}.{code}");
             }
-            return Ok(Some(Field::new(name, Kind::Any)));
+            return Ok(Some(OptionField { field: Field::new(name, Kind::Any), is_string }));
         }
         let layers = [
             ("option[", "option6"),
@@ -434,7 +479,9 @@ impl<'t> ExpressionReader<'t> {
         };
         let name = self.index()?;
         let code = name.parse().ok().or_else(|| options6::option_code(name));
-        Ok(Some(options6::field(layer, code.ok_or("The expression refers to an unknown option.")?)))
+        let code = code.ok_or("The expression refers to an unknown option.")?;
+        let is_string = self.dictionary.is_string("dhcp6", code);
+        Ok(Some(OptionField { field: options6::field(layer, code), is_string }))
     }
 
     fn inner_option(&mut self) -> Answer<Option<u8>> {

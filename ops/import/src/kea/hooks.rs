@@ -36,7 +36,7 @@ impl Importer<'_> {
     fn flex_id(&mut self, parameters: KeaObject<'_>) {
         let key = "identifier-expression";
         let Some((setting, text)) = parameters.get(key).zip(parameters.text(key)) else { return };
-        match ExpressionReader::new(text, &self.out.network.definitions, self.family).data() {
+        match ExpressionReader::new(text, self).data() {
             Ok(data) => self.flexible_key = Some(data),
             Err(reason) => {
                 let advice = format!("{reason} Use another identifier for `flex-id` reservations.");

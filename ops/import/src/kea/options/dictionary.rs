@@ -11,6 +11,9 @@ use crate::{names, v6};
 use server_wire::OptionCode;
 use std::collections::BTreeMap;
 
+/// DHCPv4 options that are text in our registry, but have no definition in Kea.
+const STRINGS_UNKNOWN_TO_KEA: [u16; 5] = [95, 161, 209, 210, 252];
+
 #[derive(Clone)]
 pub(super) struct Definition {
     pub(super) syntax: Syntax,
@@ -88,6 +91,22 @@ impl Dictionary {
             };
             Definition { syntax: Syntax::Common(value_type), encapsulates: None }
         })
+    }
+
+    /// True if Kea decodes an option as a string. Only then does `.text` return its value.
+    pub(in crate::kea) fn is_string(&self, space: &str, code: u16) -> bool {
+        let is_defined = self.find(space, |space| space.definitions.get(&code).map(drop)).is_some();
+        if !is_defined && space == "dhcp4" && STRINGS_UNKNOWN_TO_KEA.contains(&code) {
+            return false;
+        }
+        let syntax = self.definition(space, code).syntax;
+        matches!(syntax, Syntax::Common(known) if known.atoms == [Atom::Text])
+    }
+
+    /// Returns the space of a DHCPv4 option's sub-options, if they are all that it contains.
+    pub(in crate::kea) fn sub_option_space(&self, code: u8) -> Option<String> {
+        let Definition { syntax, encapsulates } = self.definition("dhcp4", code.into());
+        encapsulates.filter(|_| syntax.is_empty())
     }
 
     /// Returns the `[[option_definition]]` for an option, if network.toml can have one.

@@ -1,6 +1,6 @@
 //! Tests of class expressions. The expected results are those of Kea 2.2.
 
-use super::check_test;
+use super::{check, check_test};
 
 #[test]
 fn long_concatenation_does_not_overflow_the_stack() {
@@ -68,4 +68,40 @@ fn header_numbers_have_four_octets() {
     ] {
         check_false(test);
     }
+}
+
+#[test]
+fn text_of_an_option_that_is_no_string_is_reported() {
+    for option in ["option[77]", "option[61]", "option[209]", "relay4[1]", "vendor[9].option[1]"] {
+        check_test(&format!("{option}.text == 'x'"), "");
+    }
+    let class = |family: &str, code: u16, kind: &str| {
+        serde_json::json!({family: {
+            "option-def": [{"name": "own", "code": code, "type": kind}],
+            "client-classes": [{"name": "c", "test": format!("option[{code}].text == '5'")}],
+        }})
+        .to_string()
+    };
+    check(&class("Dhcp4", 200, "string"), &["option.own = \"5\"", "!NOT CARRIED OVER"]);
+    check(&class("Dhcp6", 1000, "string"), &["option6.1000 = \"5\"", "!`.text`"]);
+    for (family, code, kind) in
+        [("Dhcp4", 200, "uint16"), ("Dhcp4", 224, "string"), ("Dhcp6", 1000, "binary")]
+    {
+        check(&class(family, code, kind), &["NOT CARRIED OVER", "`.text`"]);
+    }
+}
+
+#[test]
+fn sub_options_that_kea_has_not_decoded_are_reported() {
+    for option in ["option[43]", "option[63]", "option[124]", "option[125]", "vendor[0]"] {
+        check_test(&format!("{option}.option[1].exists"), "");
+    }
+    check_test("vendor[0].exists", "exists option.125");
+    check_test("option[82].option[1].exists", "exists relay.circuit-id");
+    check_test("member('KNOWN') and option[43].option[1].exists", "known and exists option.43.1");
+    let config = serde_json::json!({"Dhcp4": {
+        "option-def": [{"name": "box", "code": 200, "type": "empty", "encapsulate": "box"}],
+        "client-classes": [{"name": "c", "test": "option[200].option[1].hex == 'a'"}],
+    }});
+    check(&config.to_string(), &["option.200.1 = \"a\"", "!NOT CARRIED OVER"]);
 }
