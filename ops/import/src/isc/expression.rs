@@ -13,6 +13,8 @@ use crate::option_type::hexadecimal;
 use crate::options::Definitions;
 use ops_config::limits::EXPRESSION_QUESTIONS_MAX;
 
+const TOO_COMPLEX: &str = "The condition is too complex for a single expression.";
+
 /// A value in an expression.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Data {
@@ -33,7 +35,7 @@ pub(super) enum Data {
         separator: Vec<u8>,
         inner: Box<Data>,
     },
-    /// A number of so many octets.
+    /// The number in the first octets. A shorter value has none.
     Number(Box<Data>, usize),
     /// The first value that exists.
     First(Vec<Data>),
@@ -78,7 +80,7 @@ impl Truth {
         let questions = self.holds.size().1.max(self.has_result.size().1);
         match questions <= EXPRESSION_QUESTIONS_MAX {
             true => Ok(self),
-            false => Err("The condition is too complex for a single expression.".to_owned()),
+            false => Err(TOO_COMPLEX.to_owned()),
         }
     }
 }
@@ -272,7 +274,7 @@ impl<'t> ExpressionReader<'t> {
         Ok(match (name, &arguments[..], &numbers[..]) {
             ("substring", [inner, _, _], [_, Some(start), Some(len)]) => inner.slice(*start, *len),
             ("suffix", [inner, _], [_, Some(len)]) => Data::Suffix(Box::new(inner.clone()), *len),
-            ("extract-int", [inner, _], [_, Some(bits)]) => {
+            ("extract-int", [inner, _], [_, Some(bits @ (8 | 16 | 32))]) => {
                 Data::Number(Box::new(inner.clone()), bits / 8)
             }
             (
@@ -380,6 +382,19 @@ impl Data {
         }
     }
 
+    /// Returns the octets that `extract-int` reads.
+    fn leading(&self, len: usize) -> Data {
+        match self {
+            Data::First(choices) => {
+                Data::First(choices.iter().map(|choice| choice.leading(len)).collect())
+            }
+            Data::Suffix(_, own_len) if *own_len == len => self.clone(),
+            Data::Unknown(_) => self.clone(),
+            Data::Part(_) | Data::Hardware { .. } | Data::Cased { .. } => self.slice(0, len),
+            _ => Data::Unknown("extract-int() on a computed value".to_owned()),
+        }
+    }
+
     /// Returns the condition that the message has this value.
     pub(super) fn exists(&self) -> Condition {
         match self {
@@ -442,16 +457,14 @@ impl Data {
                     .to_owned()),
             },
             Data::Number(inner, len) => {
-                let number = |value: &Data| match value {
-                    Data::Word(word) => {
-                        let octets = word.parse::<u64>().ok()?.to_be_bytes();
-                        octets.get(8usize.checked_sub(*len)?..).map(<[u8]>::to_vec)
-                    }
-                    _ => None,
-                };
-                let numbers: Option<Vec<_>> = values.iter().map(number).collect();
-                let numbers = numbers.ok_or_else(|| "Expected a number.".to_owned())?;
-                inner.among(&numbers.into_iter().map(Data::Text).collect::<Vec<_>>())
+                let mut numbers = Vec::new();
+                for value in values {
+                    numbers.extend(number_octets(value, *len)?.map(Data::Text));
+                }
+                if numbers.is_empty() {
+                    return Ok(Condition::NEVER);
+                }
+                inner.leading(*len).among(&numbers)
             }
             Data::Ascii { radix, separator, inner } => {
                 let parse = |text: Vec<u8>| from_ascii(&text, *radix, separator).map(Data::Text);
@@ -463,15 +476,16 @@ impl Data {
                 })?)
             }
             Data::First(choices) => {
-                let mut any = Vec::new();
-                let mut absent: Vec<Condition> = Vec::new();
+                let mut matches = Condition::NEVER;
+                let mut earlier_absent = Condition::ALWAYS;
                 for choice in choices {
-                    let mut all = absent.clone();
-                    all.push(choice.among(values)?);
-                    any.push(Condition::all(all));
-                    absent.push(choice.exists().not());
+                    matches = matches.or(earlier_absent.clone().and(choice.among(values)?));
+                    if matches.size().1 > EXPRESSION_QUESTIONS_MAX {
+                        return Err(TOO_COMPLEX.to_owned());
+                    }
+                    earlier_absent = earlier_absent.and(choice.exists().not());
                 }
-                Ok(Condition::any(any))
+                Ok(matches)
             }
             Data::Unknown(name) => Err(format!("Leasehold expressions do not support `{name}`.")),
             _ => Err("Leasehold expressions can only compare a field with a constant.".to_owned()),
@@ -509,6 +523,22 @@ impl Data {
     }
 }
 
+/// Returns a constant as a number of `len` octets. `None` if it does not fit.
+fn number_octets(value: &Data, len: usize) -> Answer<Option<Vec<u8>>> {
+    let number = match value {
+        Data::Word(word) => word.parse::<u64>().ok(),
+        _ => None,
+    };
+    let Ok(number) = i32::try_from(number.ok_or("Expected a number.")?) else {
+        return Err("dhcpd reads numbers as signed 32-bit integers, so on a 64-bit system, \
+            `extract-int` never equals this number. Check whether the condition ever matched."
+            .to_owned());
+    };
+    let octets = number.to_be_bytes();
+    let (excess, kept) = octets.split_at(octets.len().saturating_sub(len));
+    Ok(excess.iter().all(|octet| *octet == 0).then(|| kept.to_vec()))
+}
+
 /// Returns the condition for `hardware`, which has the hardware type and then the address. In our
 /// language, these are two fields.
 fn hardware_among(start: usize, len: Option<usize>, values: Vec<Vec<u8>>) -> Condition {
@@ -529,7 +559,8 @@ fn hardware_among(start: usize, len: Option<usize>, values: Vec<Vec<u8>>) -> Con
             let hardware_type = Field::new("htype", Kind::Number).whole();
             let hardware_type = Condition::Is(hardware_type, Relation::Among, vec![first.to_vec()]);
             any.push(match rest {
-                [] => hardware_type,
+                [] if len == Some(first.len()) => hardware_type,
+                [] => continue,
                 _ => {
                     let part = address.slice(0, len.map(|len| len.saturating_sub(1)));
                     hardware_type.and(Condition::Is(part, Relation::Among, vec![rest.to_vec()]))

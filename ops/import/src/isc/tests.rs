@@ -1,3 +1,5 @@
+mod expressions;
+
 use crate::fixture::{Texts, check_pieces, shown};
 use crate::report::Weight;
 use crate::{Import, ImportError};
@@ -158,17 +160,20 @@ fn no_statement_is_dropped_silently() {
     }
 }
 
+/// Checks the `match` of a class with this condition. If `expected` is empty, it must be reported.
+fn check_condition(definitions: &str, condition: &str, expected: &str) {
+    let text = format!("{definitions} class \"c\" {{ match if {condition}; }}");
+    let import = import(&text).expect("the class is valid");
+    let line = import.network.lines().find(|line| line.starts_with("match = "));
+    let found = line.unwrap_or_default().trim_start_matches("match = ");
+    let found = found.trim_matches(found.chars().next().unwrap_or_default());
+    let is_reported = import.report.count(Weight::Missing) > 0;
+    assert_eq!((found, is_reported), (expected, expected.is_empty()), "{condition:.200}");
+}
+
 #[test]
 fn conditions_become_expressions_or_are_reported() {
-    let check = |condition: &str, expected: &str| {
-        let text = format!("class \"c\" {{ match if {condition}; }}");
-        let import = import(&text).expect("the class is valid");
-        let line = import.network.lines().find(|line| line.starts_with("match = "));
-        let found = line.unwrap_or_default().trim_start_matches("match = ");
-        let found = found.trim_matches(found.chars().next().unwrap_or_default());
-        let is_reported = import.report.count(Weight::Missing) > 0;
-        assert_eq!((found, is_reported), (expected, expected.is_empty()), "{condition}");
-    };
+    let check = |condition: &str, expected: &str| check_condition("", condition, expected);
     check("option user-class = \"x\"", "option.user-class = \"x\"");
     check("option host-name != \"x\"", "option.host-name != \"x\"");
     check("not exists agent.circuit-id", "not exists relay.circuit-id");
@@ -183,7 +188,7 @@ fn conditions_become_expressions_or_are_reported() {
     check("option host-name ~= \"c\"", "option.host-name contains \"c\"");
     check(
         "extract-int(option dhcp-max-message-size, 16) = 1500",
-        "option.maximum-dhcp-message-size = 0x05dc",
+        "option.maximum-dhcp-message-size starts-with 0x05dc",
     );
     check("option host-name ~~ \"c\"", "option.host-name ignoring-case contains \"c\"");
     check("lcase(option host-name) = \"a\"", "option.host-name ignoring-case = \"a\"");
