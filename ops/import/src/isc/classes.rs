@@ -89,11 +89,13 @@ impl Importer<'_> {
 
     fn class_rule(&mut self, position: usize, rule: &Statement<'_>) -> Result<(), String> {
         let tokens = |from: usize| rule.tokens.get(from..).unwrap_or_default();
-        let reader =
-            |from| ExpressionReader::new(tokens(from), &self.names, &self.network.definitions);
+        let reader = |from| {
+            ExpressionReader::new(tokens(from), &self.names, &self.network.definitions)
+                .before_hosts()
+        };
         let draft = &mut self.classes[position];
         match (&rule.word(0)[..], &rule.word(1)[..]) {
-            ("match", "if") => draft.condition = Some(reader(2).before_hosts().condition()?),
+            ("match", "if") => draft.condition = Some(reader(2).condition()?),
             ("match", _) => draft.matched = Some(reader(1).data()?),
             ("spawn", _) => draft.spawned = Some(reader(2).data()?),
             _ => {

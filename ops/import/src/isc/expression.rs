@@ -4,8 +4,9 @@
 //! do not. In both, a comparison with a missing option is false. But in dhcpd a condition may also
 //! have no result, which `not` leaves as it is: see [`Truth`].
 
+use super::encapsulation::Location;
 use super::lexer::Token;
-use super::options::{AGENT, Carrier, DHCP, DHCP6, OptionNames};
+use super::options::{AGENT, DHCP, DHCP6, OptionNames};
 use crate::condition::{Condition, Field, Kind, Part, Relation};
 use crate::limits::DEPTH_MAX;
 use crate::names::relay_field;
@@ -46,6 +47,8 @@ pub(super) enum Data {
         is_upper: bool,
     },
     LeasedAddress,
+    /// An option that dhcpd never finds in a message.
+    Absent,
     /// A function that our language does not have.
     Unknown(String),
 }
@@ -56,8 +59,8 @@ pub(super) struct ExpressionReader<'t> {
     names: &'t OptionNames,
     definitions: &'t Definitions,
     depth: usize,
-    /// The meaning of `known`.
-    known: Condition,
+    /// True for the `match` and `spawn` statements of a class.
+    is_before_hosts: bool,
 }
 
 /// The result of a condition in dhcpd. An `and` whose first part is false has none, and neither has
@@ -98,12 +101,12 @@ impl<'t> ExpressionReader<'t> {
         names: &'t OptionNames,
         definitions: &'t Definitions,
     ) -> ExpressionReader<'t> {
-        ExpressionReader { tokens, names, definitions, depth: 0, known: Condition::Known }
+        ExpressionReader { tokens, names, definitions, depth: 0, is_before_hosts: false }
     }
 
     /// Reads the condition of a class. dhcpd checks it before it has searched the hosts.
     pub(super) fn before_hosts(self) -> ExpressionReader<'t> {
-        ExpressionReader { known: Condition::NEVER, ..self }
+        ExpressionReader { is_before_hosts: true, ..self }
     }
 
     /// Parses a condition.
@@ -217,7 +220,8 @@ impl<'t> ExpressionReader<'t> {
                 let holds = inner.has_result.clone().and(inner.holds.not());
                 return Truth { holds, ..inner }.bounded().map(Expression::Condition);
             }
-            "known" => self.known.clone(),
+            "known" if self.is_before_hosts => Condition::NEVER,
+            "known" => Condition::Known,
             "static" => {
                 return Err(
                     "Leasehold has no built-in class for clients with a fixed address.".into()
@@ -225,6 +229,8 @@ impl<'t> ExpressionReader<'t> {
             }
             "exists" => match self.field()? {
                 Data::Part(part) => Condition::Exists(part.field),
+                Data::Absent => Condition::NEVER,
+                Data::Unknown(name) => return Err(unsupported(&name)),
                 _ => return Err("Leasehold expressions do not support this option.".to_owned()),
             },
             _ => return self.value(word).map(Expression::Data),
@@ -292,7 +298,9 @@ impl<'t> ExpressionReader<'t> {
                 Data::Cased { inner: Box::new(inner.clone()), is_upper: name == "ucase" }
             }
             // The first relay agent is the one nearest to the client.
-            ("v6relay", [_, Data::Part(part)], [Some(1), _]) if self.names.is_ipv6 => {
+            ("v6relay", [_, Data::Part(part)], [Some(1), _])
+                if part.field.name.starts_with("option6.") =>
+            {
                 let field = Field::new(part.field.name.replace("option6.", "relay6."), Kind::Any);
                 Data::Part(Part { field, ..part.clone() })
             }
@@ -312,16 +320,14 @@ impl<'t> ExpressionReader<'t> {
         {
             return Ok(Data::Part(crate::v6::options::field("option6", code).whole()));
         }
-        let code = u8::try_from(known.code).ok();
-        let field = match (&known.space[..], code, self.names.carriers.get(&known.space)) {
-            (DHCP, Some(code), _) => format!("option.{}", self.definitions.name(code)),
-            (AGENT, Some(code), _) => relay_field(code),
-            (_, Some(code), Some(Carrier::Option(outer))) => format!("option.{outer}.{code}"),
-            (_, Some(code), Some(Carrier::Enterprise(number))) => {
-                format!("option.125.{number}.{code}")
-            }
-            (_, Some(code), None) => format!("option.43.{code}"),
-            _ => return Ok(Data::Unknown(format!("option {name}"))),
+        let field = match (&known.space[..], u8::try_from(known.code)) {
+            (DHCP, Ok(code)) => format!("option.{}", self.definitions.name(code)),
+            (AGENT, Ok(code)) => relay_field(code),
+            _ => match self.names.locate(&known, self.is_before_hosts) {
+                Location::Field(field) => field,
+                Location::Nowhere => return Ok(Data::Absent),
+                Location::Unsupported => return Ok(Data::Unknown(format!("option {name}"))),
+            },
         };
         Ok(Data::Part(Field::new(field, Kind::Any).whole()))
     }
@@ -351,6 +357,10 @@ impl<'t> ExpressionReader<'t> {
     }
 }
 
+fn unsupported(name: &str) -> String {
+    format!("Leasehold expressions do not support `{name}`.")
+}
+
 /// Returns octets of the message by their position (RFC 2131 section 2).
 fn packet(start: usize, len: usize) -> Data {
     let field = |name, kind| Data::Part(Field::new(name, kind).whole());
@@ -378,6 +388,7 @@ impl Data {
             Data::Cased { inner, is_upper } => {
                 Data::Cased { inner: Box::new(inner.slice(start, len)), is_upper: *is_upper }
             }
+            Data::Absent | Data::Unknown(_) => self.clone(),
             _ => Data::Unknown("substring() on a non-option value".to_owned()),
         }
     }
@@ -389,7 +400,7 @@ impl Data {
                 Data::First(choices.iter().map(|choice| choice.leading(len)).collect())
             }
             Data::Suffix(_, own_len) if *own_len == len => self.clone(),
-            Data::Unknown(_) => self.clone(),
+            Data::Absent | Data::Unknown(_) => self.clone(),
             Data::Part(_) | Data::Hardware { .. } | Data::Cased { .. } => self.slice(0, len),
             _ => Data::Unknown("extract-int() on a computed value".to_owned()),
         }
@@ -406,6 +417,7 @@ impl Data {
             }
             Data::First(choices) => Condition::any(choices.iter().map(Data::exists)),
             Data::Concat(parts) => Condition::all(parts.iter().map(Data::exists)),
+            Data::Absent => Condition::NEVER,
             _ => Condition::ALWAYS,
         }
     }
@@ -487,7 +499,8 @@ impl Data {
                 }
                 Ok(matches)
             }
-            Data::Unknown(name) => Err(format!("Leasehold expressions do not support `{name}`.")),
+            Data::Absent => octets().map(|_| Condition::NEVER),
+            Data::Unknown(name) => Err(unsupported(name)),
             _ => Err("Leasehold expressions can only compare a field with a constant.".to_owned()),
         }
     }

@@ -9,6 +9,7 @@ mod classes;
 mod clients;
 mod declarations;
 mod dns;
+mod encapsulation;
 mod expression;
 mod files;
 mod hosts;
@@ -37,6 +38,7 @@ use crate::sources::Sources;
 use crate::{Import, ImportError};
 use classes::ClassDraft;
 use declarations::Around;
+use encapsulation::Encapsulation;
 use files::ConfigFiles;
 use hosts::HostDraft;
 use options::{Carrier, KnownOption, OptionNames};
@@ -186,6 +188,8 @@ impl<'s> Importer<'s> {
     fn read(&mut self, config: &str) -> Result<(), ImportError> {
         let files = ConfigFiles::read(config, &mut self.sources)?;
         let statements = files.statements(config, &mut self.report)?;
+        self.names.encapsulation =
+            Encapsulation::new(&statements, self.names.is_ipv6, &mut self.report);
         self.block(&statements, &Around::default());
         Ok(())
     }
@@ -291,7 +295,16 @@ impl<'s> Importer<'s> {
             let is_sent = self.names.carriers.contains_key(&space)
                 || self.names.vendor_spaces.contains(&space)
                 || self.names.site_spaces.contains(&space);
-            if !is_sent {
+            if !is_sent && encapsulation::is_built_in(&space) {
+                let advice = format!(
+                    "Values in dhcpd's built-in option space `{space}` cannot be imported, so \
+                     clients no longer receive this one. Set the enclosing option in `options`: \
+                     63 for `nwip`, 124 for `vendor-class`, or 125 for `vendor` and `isc`."
+                );
+                self.report.missing(&place, &shown, advice);
+            } else if let Some(Carrier::Enterprise(_)) = self.names.carriers.get(&space) {
+                self.report_widths(&space, &place, &shown);
+            } else if !is_sent {
                 self.report.unneeded(
                     &place,
                     &shown,
@@ -299,6 +312,17 @@ impl<'s> Importer<'s> {
                      `vendor-option-space` or `encapsulate` statement refers to it.",
                 );
             }
+        }
+    }
+
+    /// Reports a value in option 125 or 17 whose space has unusual widths.
+    fn report_widths(&mut self, space: &str, place: &FileLine, shown: &str) {
+        if !self.names.has_usual_widths(space) {
+            let advice = "The `code width` and `length width` of this option space were not \
+                imported. Clients now receive this sub-option with one-octet code and length \
+                fields in DHCPv4, and two-octet fields in DHCPv6. If they need other widths, set \
+                the complete option in hexadecimal.";
+            self.report.missing(place, shown, advice);
         }
     }
 

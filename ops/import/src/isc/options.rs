@@ -1,5 +1,6 @@
 //! Definitions of options in dhcpd.conf, and values of options.
 
+use super::encapsulation::Encapsulation;
 use super::lexer::Token;
 use super::statement::Statement;
 use crate::names::{option_code, relay_code};
@@ -15,9 +16,9 @@ pub(super) const DHCP6: &str = "dhcp6";
 /// The space of option 82.
 pub(super) const AGENT: &str = "agent";
 /// The space in which an enterprise number has a space of its own (option 125).
-const ENTERPRISES: &str = "vendor";
+pub(super) const ENTERPRISES: &str = "vendor";
 /// The same for option 17 of DHCPv6.
-const ENTERPRISES6: &str = "vsio";
+pub(super) const ENTERPRISES6: &str = "vsio";
 
 /// An option that dhcpd.conf can name.
 #[derive(Clone, Debug)]
@@ -58,6 +59,7 @@ pub(super) struct OptionNames {
     pub(super) is_ipv6: bool,
     own: BTreeMap<(String, String), KnownOption>,
     pub(super) carriers: BTreeMap<String, Carrier>,
+    pub(super) encapsulation: Encapsulation,
     pub(super) widths: BTreeMap<String, Widths>,
     /// Spaces that are sent in option 43.
     pub(super) vendor_spaces: BTreeSet<String>,
@@ -141,7 +143,8 @@ impl OptionNames {
         if let (DHCP, Ok(code)) = (space, u8::try_from(code)) {
             self.carriers.retain(|_, carrier| *carrier != Carrier::Option(code));
         }
-        if let Some(inner) = &encapsulates {
+        let is_of_other_family = self.is_ipv6 && matches!(space, DHCP | ENTERPRISES);
+        if let Some(inner) = encapsulates.as_ref().filter(|_| !is_of_other_family) {
             let carrier = match (space, u8::try_from(code)) {
                 (DHCP, Ok(code)) => Carrier::Option(code),
                 (ENTERPRISES6, _) if self.is_ipv6 => Carrier::Enterprise(code),

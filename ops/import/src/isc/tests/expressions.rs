@@ -1,6 +1,8 @@
 //! Tests of conditions. The expected results are those of dhcpd 4.4.3.
 
-use super::check_condition;
+use super::{check, check_condition};
+use crate::fixture::check_pieces;
+use crate::v6::tests::dhcpd;
 
 /// Checks a condition that is false for every client. A class without `match` would look like one
 /// that was reported, so the condition gets an alternative.
@@ -48,4 +50,84 @@ fn long_or_deep_conditions_are_reported() {
     let choice = |start| format!("substring(option host-name, {start}, 1), ");
     let choices: String = (0..20_000).map(choice).collect();
     check_condition("", &format!("pick(option user-class, {choices} hardware) = \"a\""), "");
+}
+
+const SPACE: &str = "option space s; option s.one code 1 = text;";
+
+#[test]
+fn built_in_spaces_are_found_in_their_own_options() {
+    for (definition, field) in [
+        ("option vendor-class.x code 9 = string;", "option.124.9"),
+        ("option vendor-class.x code 4491 = string;", "option.124.4491"),
+        ("option vendor.x code 9 = string;", "option.125.9"),
+        ("option nwip.x code 20 = string;", "option.63.20"),
+    ] {
+        let name = definition.split(' ').nth(1).unwrap_or_default();
+        check_condition(definition, &format!("exists {name}"), &format!("exists {field}"));
+    }
+    check_condition("option isc.x code 9 = text;", "exists isc.x", "");
+    let redefined = "option vendor.x code 9 = string; option raw code 125 = string;";
+    check_condition(redefined, "exists vendor.x", "");
+}
+
+#[test]
+fn space_that_no_option_encapsulates_is_never_present() {
+    for usage in ["", "vendor-option-space s;", "site-option-space \"s\";"] {
+        let definitions = format!("{SPACE} {usage}");
+        check_false(&definitions, "exists s.one");
+        check_false(&definitions, "substring(option s.one, 0, 1) = \"a\"");
+        check_false(&definitions, "not (option s.one != \"a\")");
+    }
+    let branch = "vendor-option-space s; parse-vendor-option; if exists s.one { filename \"a\"; }";
+    check(&format!("{SPACE} {branch}"), &["exists option.43.1"]);
+}
+
+#[test]
+fn encapsulation_applies_to_earlier_conditions() {
+    for (carrier, field) in [
+        ("option c code 43 = encapsulate s;", "option.43.1"),
+        ("option c code 200 = encapsulate s;", "option.200.1"),
+        ("option vendor.c code 9 = encapsulate s;", "option.125.9.1"),
+    ] {
+        check(
+            &format!("{SPACE} class \"c\" {{ match if exists s.one; }} {carrier}"),
+            &[&format!("\"exists {field}\""), "!NOT CARRIED OVER"],
+        );
+    }
+}
+
+#[test]
+fn space_with_an_unsupported_encoding_is_reported() {
+    let wide = "option space s code width 2 length width 2; option s.one code 1 = text;";
+    for definitions in [
+        format!("{wide} option c code 43 = encapsulate s;"),
+        format!("{wide} option vendor.c code 9 = encapsulate s;"),
+        format!("{SPACE} option c code 125 = encapsulate s;"),
+        format!("{SPACE} option c code 43 = encapsulate s; option d code 200 = encapsulate s;"),
+    ] {
+        check_condition(&definitions, "exists s.one", "");
+    }
+    let class = "class \"c\" { match if option s.one = \"a\"; }";
+    for definitions in [
+        format!("{SPACE} option vsio.c code 9 = encapsulate s;"),
+        format!("{wide} option vendor.c code 9 = encapsulate s;"),
+    ] {
+        let import = dhcpd(None, &format!("{definitions} {class}"), ["", ""]);
+        check_pieces(import, &["do not support `option s.one`", "!vendor-opts"]);
+    }
+}
+
+#[test]
+fn values_that_dhcpd_sent_differently_are_reported() {
+    for space in ["vendor", "vendor-class", "nwip", "isc"] {
+        check(
+            &format!("option {space}.x code 20 = string; option {space}.x 01:01:61;"),
+            &["NOT CARRIED OVER", "built-in option space", "!never sent"],
+        );
+    }
+    let wide = "option space s code width 2 length width 2; option s.one code 1 = text;";
+    check(
+        &format!("{wide} option vendor.c code 9 = encapsulate s; option s.one \"a\";"),
+        &["NOT CARRIED OVER", "`code width`"],
+    );
 }

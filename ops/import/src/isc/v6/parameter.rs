@@ -126,6 +126,9 @@ impl Importer<'_> {
             return Err(advice.to_owned());
         }
         let octets = self.option_value(&known, statement.tokens.get(2..).unwrap_or_default())?;
+        if enterprise.is_some() {
+            self.report_widths(&known.space, &statement.place, &statement.shown());
+        }
         match (enterprise, OptionCode(code), &octets[..]) {
             (None, OptionCode::PREFERENCE, [value]) => {
                 client(scope, level, "preference", (*value).into())
