@@ -95,7 +95,13 @@ impl Importer<'_> {
         };
         let draft = &mut self.classes[position];
         match (&rule.word(0)[..], &rule.word(1)[..]) {
-            ("match", "if") => draft.condition = Some(reader(2).condition()?),
+            ("match", "if") => {
+                let (condition, caveat) = reader(2).condition()?;
+                draft.condition = Some(condition);
+                if let Some(advice) = caveat {
+                    self.report.missing(&rule.place, &rule.shown(), advice);
+                }
+            }
             ("match", _) => draft.matched = Some(reader(1).data()?),
             ("spawn", _) => draft.spawned = Some(reader(2).data()?),
             _ => {

@@ -7,6 +7,7 @@
 use super::encapsulation::Location;
 use super::lexer::Token;
 use super::options::{AGENT, DHCP, DHCP6, OptionNames};
+use super::pattern;
 use crate::condition::{Condition, Field, Kind, Part, Relation};
 use crate::limits::DEPTH_MAX;
 use crate::names::relay_field;
@@ -61,6 +62,7 @@ pub(super) struct ExpressionReader<'t> {
     depth: usize,
     /// True for the `match` and `spawn` statements of a class.
     is_before_hosts: bool,
+    caveat: Option<&'static str>,
 }
 
 /// The result of a condition in dhcpd. An `and` whose first part is false has none, and neither has
@@ -101,7 +103,14 @@ impl<'t> ExpressionReader<'t> {
         names: &'t OptionNames,
         definitions: &'t Definitions,
     ) -> ExpressionReader<'t> {
-        ExpressionReader { tokens, names, definitions, depth: 0, is_before_hosts: false }
+        ExpressionReader {
+            tokens,
+            names,
+            definitions,
+            depth: 0,
+            is_before_hosts: false,
+            caveat: None,
+        }
     }
 
     /// Reads the condition of a class. dhcpd checks it before it has searched the hosts.
@@ -109,13 +118,15 @@ impl<'t> ExpressionReader<'t> {
         ExpressionReader { is_before_hosts: true, ..self }
     }
 
-    /// Parses a condition.
+    /// Parses a condition. If the result only approximates it, also returns the advice for that.
     ///
     /// # Errors
     /// Our language has no equivalent. The text has the reason.
-    pub(super) fn condition(mut self) -> Answer<Condition> {
+    pub(super) fn condition(mut self) -> Answer<(Condition, Option<&'static str>)> {
         match (self.expression()?, self.tokens) {
-            (Expression::Condition(Truth { holds, .. }), []) => holds.text().map(|_| holds),
+            (Expression::Condition(Truth { holds, .. }), []) => {
+                holds.text().map(|_| (holds, self.caveat))
+            }
             _ => Err("Expected a condition here.".to_owned()),
         }
     }
@@ -178,15 +189,15 @@ impl<'t> ExpressionReader<'t> {
         let Expression::Data(right) = self.operand()? else {
             return Err("Expected a value, but found a condition.".to_owned());
         };
+        if relation.starts_with('~') {
+            let (holds, caveat) = pattern::translate(&left, &right, relation == "~~")?;
+            self.caveat = self.caveat.or(caveat);
+            return Ok(Expression::Condition(Truth { holds, has_result: left.exists() }));
+        }
         let (left, right) = if left.is_constant() { (right, left) } else { (left, right) };
-        let condition = match relation {
-            "=" => left.among(&[right])?.into(),
-            "!=" => left.among(&[right])?.not().into(),
-            _ => {
-                Truth { holds: left.matches(&right, relation == "~~")?, has_result: left.exists() }
-            }
-        };
-        Ok(Expression::Condition(condition))
+        let is_equal = left.among(&[right])?;
+        let holds = if relation == "=" { is_equal } else { is_equal.not() };
+        Ok(Expression::Condition(holds.into()))
     }
 
     fn operand(&mut self) -> Answer<Expression> {
@@ -503,36 +514,6 @@ impl Data {
             Data::Unknown(name) => Err(unsupported(name)),
             _ => Err("Leasehold expressions can only compare a field with a constant.".to_owned()),
         }
-    }
-
-    /// Parses a regular expression that only tests the start, the end or a part.
-    fn matches(&self, pattern: &Data, any_case: bool) -> Answer<Condition> {
-        let no_patterns = || {
-            "Leasehold expressions do not support regular expressions. Use `starts-with`, \
-             `ends-with` or `contains`, or compare the field with a list of values."
-                .to_owned()
-        };
-        let (Data::Part(part), Data::Text(pattern)) = (self, pattern) else {
-            return Err(no_patterns());
-        };
-        let (is_start, text) =
-            pattern.strip_prefix(b"^").map_or((false, &pattern[..]), |p| (true, p));
-        let (is_end, text) = text.strip_suffix(b"$").map_or((false, text), |text| (true, text));
-        let is_plain = text.iter().all(|octet| !b"^$.[]()|*+?{}\\".contains(octet));
-        if !is_plain || text.is_empty() {
-            return Err(no_patterns());
-        }
-        let relation = match (is_start, is_end) {
-            (true, true) => Relation::Among,
-            (true, false) => Relation::StartsWith,
-            (false, true) => Relation::EndsWith,
-            (false, false) => Relation::Contains,
-        };
-        Ok(Condition::Is(
-            Part { ignores_case: any_case, ..part.clone() },
-            relation,
-            vec![text.to_vec()],
-        ))
     }
 }
 

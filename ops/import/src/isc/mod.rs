@@ -19,6 +19,7 @@ mod lexer;
 mod omapi;
 mod options;
 mod parameter;
+mod pattern;
 mod scope;
 mod spaces;
 mod statement;

@@ -120,14 +120,19 @@ impl Importer<'_> {
         exclusive.collect()
     }
 
-    fn branch_condition(&self, statement: &Statement<'_>) -> Result<Condition, String> {
+    fn branch_condition(&mut self, statement: &Statement<'_>) -> Result<Condition, String> {
         // The condition follows `if`, `elsif` or `else if`. After a plain `else`, there is none.
         let is_else = statement.word(0) == "else";
         if is_else && statement.word(1) != "if" {
             return Ok(Condition::ALWAYS);
         }
         let tokens = statement.tokens.get(1 + usize::from(is_else)..).unwrap_or_default();
-        ExpressionReader::new(tokens, &self.names, &self.network.definitions).condition()
+        let (condition, caveat) =
+            ExpressionReader::new(tokens, &self.names, &self.network.definitions).condition()?;
+        if let Some(advice) = caveat {
+            self.report.missing(&statement.place, &statement.shown(), advice);
+        }
+        Ok(condition)
     }
 }
 

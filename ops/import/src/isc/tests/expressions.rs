@@ -131,3 +131,26 @@ fn values_that_dhcpd_sent_differently_are_reported() {
         &["NOT CARRIED OVER", "`code width`"],
     );
 }
+
+#[test]
+fn patterns_stop_at_a_nul_octet() {
+    for (condition, expected) in [
+        (
+            r#"option agent.remote-id ~= "^ab$""#,
+            r#"relay.remote-id = "ab" or relay.remote-id starts-with 0x616200"#,
+        ),
+        (
+            r#"option user-class ~= "ab$""#,
+            r#"option.user-class ends-with "ab" or option.user-class contains 0x616200"#,
+        ),
+        (r#"option agent.remote-id ~= "^ab\000cd""#, r#"relay.remote-id starts-with "ab""#),
+        (r#"option host-name ~= "^ab$""#, r#"option.host-name = "ab""#),
+        // Here the option is the pattern.
+        (r#""ab" ~= option host-name"#, ""),
+    ] {
+        check_condition("", condition, expected);
+    }
+    let reported = ["NOT CARRIED OVER", "first NUL octet", r#"relay.circuit-id contains "Gi""#];
+    check(r#"class "c" { match if option agent.circuit-id ~= "Gi"; }"#, &reported);
+    check(r#"if option agent.circuit-id ~= "Gi" { filename "a"; }"#, &reported);
+}
