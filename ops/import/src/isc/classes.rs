@@ -6,11 +6,10 @@ use super::hosts::HostDraft;
 use super::omapi;
 use super::scope::{BlockIndex, GLOBAL, Level, Step};
 use super::statement::Statement;
-use crate::condition::Condition;
+use crate::condition::{Condition, Kind};
 use crate::hosts::{Host, KeyKind};
 use crate::limits::{CLASS_ADDRESSES_MAX, GENERATED_CLASSES_MAX};
 use crate::report::FileLine;
-use serde_json::Value;
 use std::collections::BTreeMap;
 
 /// The length of an Ethernet address in octets.
@@ -25,21 +24,31 @@ pub(super) struct ClassDraft {
     pub(super) outer: BlockIndex,
     pub(super) steps: Vec<Step>,
     /// The condition of `match if`.
-    condition: Option<Condition>,
+    pub(super) condition: Option<Condition>,
     /// The value with which subclasses are compared.
     matched: Option<Data>,
-    subclasses: Vec<Subclass>,
+    pub(super) subclasses: Vec<Subclass>,
     /// The value for which each client has a limit of its own.
-    spawned: Option<Data>,
-    limit: Option<u32>,
+    pub(super) spawned: Option<Data>,
+    pub(super) limit: Option<u32>,
 }
 
-struct Subclass {
+pub(super) struct Subclass {
     /// True if this record deletes the earlier ones with its value.
     is_deleted: bool,
     place: FileLine,
-    value: Data,
+    pub(super) value: Data,
     steps: Vec<Step>,
+    /// The `lease limit` of its block.
+    own_limit: Option<u32>,
+    /// The limit that its class had when it was declared.
+    inherited_limit: Option<u32>,
+}
+
+impl Subclass {
+    pub(super) fn limit(&self) -> Option<u32> {
+        self.own_limit.or(self.inherited_limit).filter(|limit| *limit > 0)
+    }
 }
 
 impl Importer<'_> {
@@ -124,13 +133,27 @@ impl Importer<'_> {
             self.report.missing(&statement.place, &statement.shown(), advice);
             return;
         };
-        // A stored subclass repeats the limit of its class.
-        let limit = self.classes[position].limit;
-        let own =
-            body.iter().filter(|it| it.word(0) != "lease" || it.word(2).parse().ok() != limit);
-        let (steps, is_deleted) = (self.steps(own, Level::Class), omapi::is_deleted(body));
-        let subclass = Subclass { is_deleted, place: statement.place.clone(), value, steps };
+        let limit = |part: &Statement<'_>| {
+            part.word(2).parse::<u32>().ok().filter(|_| part.word(0) == "lease")
+        };
+        let subclass = Subclass {
+            is_deleted: omapi::is_deleted(body),
+            place: statement.place.clone(),
+            value,
+            steps: self.steps(body.iter().filter(|part| limit(part).is_none()), Level::Class),
+            own_limit: body.iter().rev().find_map(limit),
+            inherited_limit: self.classes[position].limit,
+        };
         self.classes[position].subclasses.push(subclass);
+    }
+
+    /// Removes and returns all classes, with one record for each subclass that still exists.
+    pub(super) fn take_classes(&mut self) -> Vec<ClassDraft> {
+        let mut drafts = std::mem::take(&mut self.classes);
+        for draft in &mut drafts {
+            draft.subclasses = current(std::mem::take(&mut draft.subclasses));
+        }
+        drafts
     }
 
     /// Returns the condition for the clients of a class. The blocks of its subclasses become steps of
@@ -139,8 +162,7 @@ impl Importer<'_> {
         let Some(compared) = draft.compared().cloned() else {
             return draft.condition.take().unwrap_or(Condition::Nobody);
         };
-        let (own, subclasses) =
-            (draft.condition.take(), current(std::mem::take(&mut draft.subclasses)));
+        let (own, subclasses) = (draft.condition.take(), std::mem::take(&mut draft.subclasses));
         let groups = alike(&subclasses);
         let macs: Option<Vec<_>> = subclasses.iter().map(|it| compared.mac(&it.value)).collect();
         let is_large = subclasses.len() > CLASS_ADDRESSES_MAX || groups.is_none();
@@ -169,7 +191,13 @@ impl Importer<'_> {
             );
         }
         let listed = match &draft.spawned {
-            Some(spawned) => spawned.exists(),
+            Some(spawned) => spawned.is_nonempty().unwrap_or_else(|| {
+                let advice = "dhcpd put a client into this class only if `spawn with` had a value \
+                    for it. That test could not be imported, so the class may now match more \
+                    clients. Check its `match` expression.";
+                self.report.missing(&draft.place, &draft.shown, advice);
+                spawned.exists()
+            }),
             None if subclasses.is_empty() => Condition::NEVER,
             None => among(&subclasses.iter().collect::<Vec<_>>(), &draft.place),
         };
@@ -181,30 +209,6 @@ impl Importer<'_> {
         }
         own.unwrap_or(Condition::ALWAYS).and(listed)
     }
-
-    /// Returns limits, which count all clients of a class, or those with the same value of `spawn
-    /// with`.
-    pub(super) fn limits(&mut self, draft: &ClassDraft) -> Vec<(&'static str, Value)> {
-        let key = match (&draft.spawned, draft.limit) {
-            (None, None) => return Vec::new(),
-            (None, Some(_)) => Some("addresses"),
-            (Some(Data::Part(part)), Some(_)) => match &part.field.name[..] {
-                "relay.circuit-id" => Some("addresses_per_circuit_id"),
-                "relay.remote-id" => Some("addresses_per_remote_id"),
-                _ => None,
-            },
-            (Some(_), _) => None,
-        };
-        match (key, draft.limit) {
-            (Some(key), Some(limit)) => vec![(key, limit.into())],
-            _ => {
-                let advice = "This lease limit could not be converted. Set \
-                    `addresses_per_circuit_id` or `addresses_per_remote_id` in the class.";
-                self.report.missing(&draft.place, &draft.shown, advice);
-                Vec::new()
-            }
-        }
-    }
 }
 
 impl ClassDraft {
@@ -214,7 +218,7 @@ impl ClassDraft {
     }
 
     /// Returns the value that its subclasses have.
-    fn compared(&self) -> Option<&Data> {
+    pub(super) fn compared(&self) -> Option<&Data> {
         self.matched.as_ref().or(self.spawned.as_ref())
     }
 }
@@ -228,7 +232,10 @@ fn current(records: Vec<Subclass>) -> Vec<Subclass> {
             record.value.octets().map_or(next, |it| *positions.entry(it).or_insert(next));
         match subclasses.get_mut(position) {
             Some(known) if known.is_deleted || record.is_deleted => *known = record,
-            Some(known) => known.steps.append(&mut record.steps),
+            Some(known) => {
+                known.steps.append(&mut record.steps);
+                known.own_limit = record.own_limit.or(known.own_limit);
+            }
             None => subclasses.push(record),
         }
     }
@@ -250,6 +257,27 @@ fn alike(subclasses: &[Subclass]) -> Option<Vec<Vec<&Subclass>>> {
 }
 
 impl Data {
+    /// Returns the condition that this value exists and is not empty, if it can be expressed.
+    fn is_nonempty(&self) -> Option<Condition> {
+        match self {
+            Data::Part(part) if part.end.is_some_and(|end| end <= part.start) => {
+                Some(Condition::NEVER)
+            }
+            Data::Part(part) if part.start > 0 && part.field.kind == Kind::Any => {
+                Some(self.exists().and(part.clone().among(vec![Vec::new()]).not()))
+            }
+            Data::Suffix(inner, _) | Data::Ascii { inner, .. } | Data::Cased { inner, .. } => {
+                inner.is_nonempty()
+            }
+            Data::First(parts) | Data::Concat(parts) => parts
+                .iter()
+                .all(|part| part.is_nonempty() == Some(part.exists()))
+                .then(|| self.exists()),
+            Data::Part(_) | Data::Hardware { .. } | Data::Absent => Some(self.exists()),
+            constant => constant.octets().map(|_| Condition::ALWAYS),
+        }
+    }
+
     /// Returns the hardware address, if this value is compared with one.
     fn mac(&self, value: &Data) -> Option<Vec<u8>> {
         let octets = value.octets()?;

@@ -223,12 +223,13 @@ impl<'i> Resolver<'i> {
 impl Importer<'_> {
     /// Gives all levels, classes and hosts their settings.
     pub(super) fn resolve(&mut self) -> Vec<crate::hosts::Host> {
-        let mut drafts = std::mem::take(&mut self.classes);
+        let mut drafts = self.take_classes();
+        let limits = self.lease_limits(&drafts);
         let mut classes = Vec::new();
-        for draft in &mut drafts {
+        for (draft, rules) in drafts.iter_mut().zip(limits) {
             let condition = self.membership(draft);
-            let class = Class::new(draft.name.clone(), &draft.place, condition);
-            classes.push(Class { rules: self.limits(draft), ..class });
+            classes
+                .push(Class { rules, ..Class::new(draft.name.clone(), &draft.place, condition) });
         }
         let (blocks, names) = (
             std::mem::replace(&mut self.blocks, Blocks(Vec::new())),

@@ -13,6 +13,7 @@ mod encapsulation;
 mod expression;
 mod files;
 mod hosts;
+mod lease_limits;
 mod leases;
 mod levels;
 mod lexer;

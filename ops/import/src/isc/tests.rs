@@ -1,4 +1,5 @@
 mod expressions;
+mod lease_limits;
 
 use crate::fixture::{Texts, check_pieces, shown};
 use crate::report::Weight;
@@ -28,7 +29,7 @@ fn a_cable_operator_moves_in() {
             "match = 'option.vendor-class-identifier starts-with \"docsis\"'",
             "lease = { default = \"7d\", max = \"7d\" }",
             "vi-vendor-specific = { 4491 = { tftp-servers = [\"192.0.2.69\"] } }",
-            "addresses_per_remote_id = 4",
+            "dhcpd.conf:51: class \"customer\" { lease limit 4; }",
             "match = \"chaddr in [00:16:3e:00:00:01, 00:16:3e:00:00:02, 00:16:3e:00:00:03]\"",
             "classes = [\"modem\", \"mta\"]",
             "match = 'not member \"modem\" and not member \"mta\"'",
@@ -36,7 +37,7 @@ fn a_cable_operator_moves_in() {
             "{\"name\":\"modem-8\",\"mac\":[\"00:16:3e:00:00:08\"],\"boot\":{\"file\":\"silver.cm\"}}",
             "\"boot\":{\"file\":\"headend.cm\"},\"blocked\":true",
             "dhcpd.conf:24: failover peer \"north\" { … }",
-            "!NOT CARRIED OVER",
+            "!addresses_per_remote_id = 4",
         ],
     );
 }
@@ -351,7 +352,7 @@ fn objects_created_through_omapi_are_imported() {
         Texts::new(files).isc_dhcpd(&["a", "b"]),
         &[
             r#""hostname":"a","boot":{"file":"pxelinux.0","next_server":"10.0.0.69"}"#,
-            r#"{"domain-search":["a.example"]},"blocked":true"#,
+            r#"{"domain-search":["a.example"]},"classes":["fixed-address"],"blocked":true"#,
             r#""client-id":["62:65:65"],"options":{"domain-name-servers":["10.0.0.53","10.0.0.54"]}"#,
             r#""classes":["lease-10m"]"#,
             "match = \"chaddr = 02:00:00:00:00:06\"",

@@ -54,7 +54,7 @@ impl Importer<'_> {
             }
         }
         self.report_differences();
-        for draft in std::mem::take(&mut self.classes) {
+        for draft in self.take_classes() {
             network.classes.append(&mut self.resolve_class(draft));
         }
         network.classes.append(&mut self.generated.last);
@@ -101,12 +101,13 @@ impl Importer<'_> {
 
     /// Returns a class, followed by one for each of its conditional settings.
     fn resolve_class(&mut self, mut draft: ClassDraft) -> Vec<Class> {
-        let condition = self.membership(&mut draft);
-        if !self.limits(&draft).is_empty() {
-            let advice = "To limit DHCPv6 leases, set `addresses6` and `prefixes`, or \
-                `addresses_per_line` and `prefixes_per_line`, in the [[class]] section.";
+        if draft.first_limit().is_some() {
+            let advice = "This `lease limit` was not imported. To limit the DHCPv6 leases of each \
+                subscriber line, set `addresses_per_line` and `prefixes_per_line` in the \
+                [[class]] section. `addresses6` and `prefixes` limit the class as a whole.";
             self.report.missing(&draft.place, "lease limit", advice);
         }
+        let condition = self.membership(&mut draft);
         let ClassDraft { name, place, shown, outer, steps, .. } = draft;
         let groups = self.groups_around(outer, &place, &shown);
         let mut own = settings(self.blocks.steps_of(&groups).chain(&steps));
