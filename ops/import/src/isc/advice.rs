@@ -90,9 +90,9 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     (
         "ddns-hostname",
         Missing,
-        "Leasehold takes DNS names from the client's request or its host reservation. To \
-         generate a name from the IP address when a client has none, set the `generated` key in \
-         `[clients.dns]`.",
+        "Clients are now registered under the name in their host reservation, or else under the \
+         name that they send. To generate a name from the IP address when a client has none, set \
+         the `generated` key in `[clients.dns]`.",
     ),
     ("ddns-local-address4", Missing, DNS_SOURCE),
     ("ddns-local-address6", Changed, DNS_SOURCE),

@@ -14,7 +14,7 @@ use crate::network::{Class, Subnet};
 use crate::options::OptionSetting;
 use crate::parameters::Parameters;
 use crate::prefix::Prefix;
-use crate::report::FileLine;
+use crate::report::{FileLine, Weight};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
@@ -267,7 +267,9 @@ impl Importer<'_> {
                 let advice = "This host has different names for option 12 and DDNS, but \
                     Leasehold uses the same host name for both. The option 12 name was imported. \
                     To use the DDNS name instead, change `hostname` in hosts.jsonl.";
-                self.report.changed(&host.place, &format!("ddns-hostname \"{name}\""), advice);
+                let weight =
+                    if self.updates_dns.is_some() { Weight::Missing } else { Weight::Changed };
+                self.report.add(weight, &host.place, &format!("ddns-hostname \"{name}\""), advice);
             }
             _ => {}
         }

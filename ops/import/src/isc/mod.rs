@@ -9,6 +9,7 @@ mod classes;
 mod clients;
 mod declarations;
 mod dns;
+mod dns_names;
 mod encapsulation;
 mod expression;
 mod files;
@@ -40,6 +41,7 @@ use crate::sources::Sources;
 use crate::{Import, ImportError};
 use classes::ClassDraft;
 use declarations::Around;
+use dns_names::NameFindings;
 use encapsulation::Encapsulation;
 use files::ConfigFiles;
 use hosts::HostDraft;
@@ -86,7 +88,8 @@ pub(crate) fn import(
         importer.names.is_ipv6 = true;
         importer.read(config)?;
         importer.block(&stored6, &Around::default());
-        let network6 = importer.finish6(config);
+        let mut network6 = importer.finish6(config);
+        dns_names::separate_families(&network.parameters, &mut network6);
         network.add_ipv6(network6, importer.network);
         report = importer.report;
     }
@@ -152,6 +155,7 @@ struct Importer<'s> {
     in_spaces: Vec<(String, FileLine, String)>,
     /// The statement that turns DNS updates on.
     updates_dns: Option<(FileLine, String)>,
+    name_findings: NameFindings,
     /// True if a pool or a condition asks whether a client is known.
     uses_known: bool,
     /// Every `min-lease-time`.
@@ -182,6 +186,7 @@ impl<'s> Importer<'s> {
             defined: Vec::new(),
             in_spaces: Vec::new(),
             updates_dns: None,
+            name_findings: NameFindings::default(),
             uses_known: false,
             minimums: Vec::new(),
         }
@@ -223,6 +228,7 @@ impl<'s> Importer<'s> {
     fn finish(&mut self) -> Vec<Host> {
         self.define_spaces();
         self.report_minimums();
+        self.finish_dns_names();
         let has_other_masks = self.has_other_masks();
         let hosts = self.resolve();
         if !has_other_masks {

@@ -2,7 +2,7 @@
 
 use super::Importer;
 use super::advice;
-use super::expression::{Data, ExpressionReader};
+use super::expression::ExpressionReader;
 use super::lexer::Token;
 use super::omapi;
 use super::options::{AGENT, DHCP, KnownOption, given};
@@ -180,16 +180,11 @@ impl Importer<'_> {
                 rules.set_dns("ttl_max", &time[..]);
             }
             "ddns-hostname" if level == Level::Host => {
-                scope.dns_name = Some(text(statement, 255)?);
+                let name = text(statement, 255)?;
+                self.check_host_dns_name(statement, &name);
+                scope.dns_name = Some(name);
             }
-            "ddns-hostname" => {
-                let value = statement.tokens.get(2..).unwrap_or_default();
-                let reader = ExpressionReader::new(value, &self.names, &self.network.definitions);
-                match reader.data().ok().as_ref().and_then(generated_name) {
-                    Some(prefix) => client_rules(scope, level)?.set_dns("generated", prefix),
-                    None => self.without_key(statement),
-                }
-            }
+            "ddns-hostname" => return self.computed_dns_name(statement, scope, level),
             _ => self.without_key(statement),
         }
         Ok(())
@@ -211,7 +206,12 @@ impl Importer<'_> {
                 client(scope, level, "bootp", json!(if allows { "reserved" } else { "no" }))?
             }
             "booting" => scope.denies_booting = Some(!allows),
-            "client-updates" => client_rules(scope, level)?.set_dns("client_updates", allows),
+            "client-updates" => {
+                let rules = client_rules(scope, level)?;
+                rules.set_dns("client_updates", allows);
+                // When dhcpd updates a name itself, it always uses `ddns-domainname`.
+                rules.set_dns("client_domain", allows);
+            }
             word => {
                 let (weight, advice) = advice::permit(word);
                 self.report.add(weight, &statement.place, &statement.shown(), advice);
@@ -344,23 +344,6 @@ fn decimal(word: &str) -> String {
     let number = digits.or(word.strip_prefix('0').map(|digits| (digits, 8)));
     let number = number.and_then(|(digits, radix)| u32::from_str_radix(digits, radix).ok());
     number.map_or_else(|| word.to_owned(), |number| number.to_string())
-}
-
-/// Parses `concat("dhcp-", binary-to-ascii(10, 8, "-", leased-address))`, alone or as the last
-/// alternative.
-fn generated_name(data: &Data) -> Option<String> {
-    match data {
-        Data::First(choices) => generated_name(choices.last()?),
-        Data::Concat(parts) => match &parts[..] {
-            [prefix, Data::Ascii { radix: 10, separator, inner }]
-                if **inner == Data::LeasedAddress && separator == b"-" =>
-            {
-                prefix.octets().map(|prefix| String::from_utf8_lossy(&prefix).into_owned())
-            }
-            _ => None,
-        },
-        _ => None,
-    }
 }
 
 /// Returns the rules for clients, which pools, classes and hosts do not have.

@@ -1,3 +1,4 @@
+mod dns_names;
 mod expressions;
 mod lease_limits;
 
@@ -142,6 +143,7 @@ fn no_statement_is_dropped_silently() {
         "update-optimization false",
         "match if exists agent.circuit-id",
         "option subnet-mask 255.255.255.0",
+        "ddns-domainname \"office.example.com.\"",
         "secret c2VjcmV0IG9mIG9tYXBpQQ==",
     ];
     for sample in [CABLE, OFFICE, HOSTING, RARE] {

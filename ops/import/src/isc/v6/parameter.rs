@@ -83,6 +83,10 @@ impl Importer<'_> {
             ["option", name, _] if name.contains('.') => {
                 return self.option6(statement, scope, level);
             }
+            ["option", "domain-name", _] => {
+                self.name_findings.domains6.push(statement.place.clone());
+                (Unneeded, "DHCPv6 clients do not receive this option.")
+            }
             ["option", ..] | [_, "bootp", _] => (Unneeded, NO_EFFECT),
             [word, ..] if IPV4_ONLY.contains(&word) => (Unneeded, NO_EFFECT),
             ["allow" | "deny" | "ignore", "booting" | "unknown-clients" | "unknown", _]

@@ -46,6 +46,7 @@ impl Importer<'_> {
     /// Returns the DHCPv6 configuration. Its comments, zones and keys stay in `self.network`.
     pub(in crate::isc) fn finish6(&mut self, config: &str) -> Network6 {
         let mut network = Network6::new(&FileLine { file: config.into(), line: 1 });
+        self.finish_dns_names();
         network.parameters = self.global_settings();
         for (subnet, (block, pools)) in self.ipv6.subnets.iter_mut().zip(&self.subnet_blocks) {
             subnet.parameters = settings(self.blocks.steps_of(&self.blocks.chain(*block)[1..]));

@@ -1,0 +1,83 @@
+//! Tests of `ddns-hostname` and `ddns-domainname`.
+
+use crate::fixture::check_pieces;
+use crate::v6::tests::dhcpd;
+
+const DDNS: &str = "ddns-update-style standard; zone a.example. { primary 192.0.2.53; }";
+const FROM_ADDRESS: &str = r#"concat("IP-", binary-to-ascii(10, 8, "-", leased-address))"#;
+const REPORTED: &str = "NOT CARRIED OVER";
+const EXACT: &str = "!NOT CARRIED OVER";
+
+fn check(statements: &str, pieces: &[&str]) {
+    super::check(&format!("{statements} {DDNS}"), pieces);
+}
+
+fn subnet(body: &str) -> String {
+    format!("subnet 10.0.0.0 netmask 255.0.0.0 {{ {body} }}")
+}
+
+#[test]
+fn generated_name_is_exact_only_after_the_clients_own_names() {
+    let generated = "generated = \"ip-\"";
+    for value in [
+        format!("pick(option fqdn.hostname, option host-name, {FROM_ADDRESS})"),
+        format!("pick(option fqdn.hostname, pick(option host-name, {FROM_ADDRESS}))"),
+    ] {
+        check(&format!("ddns-hostname = {value};"), &[generated, EXACT]);
+    }
+    for value in [
+        FROM_ADDRESS.to_owned(),
+        format!("pick(option agent.circuit-id, {FROM_ADDRESS})"),
+        format!("pick(option host-name, {FROM_ADDRESS})"),
+        format!("pick(option host-name, option fqdn.hostname, {FROM_ADDRESS})"),
+        format!("pick(host-decl-name, option fqdn.hostname, option host-name, {FROM_ADDRESS})"),
+    ] {
+        let statement = format!("ddns-hostname = {value};");
+        check(&statement, &[generated, REPORTED, "dhcpd.conf:1: ddns-hostname = "]);
+        // Without DNS updates, the name is not used.
+        super::check(&statement, &[EXACT]);
+    }
+}
+
+#[test]
+fn host_name_that_would_change_is_reported() {
+    let host = |body| format!("host h {{ hardware ethernet 2:0:0:0:0:1; {body} }}");
+    check(&host("ddns-hostname \"www\";"), &["\"hostname\":\"www\"", EXACT]);
+    check(&host("ddns-hostname \"www.lab\";"), &[REPORTED, "fully qualified"]);
+    check(&host("ddns-hostname \"www\"; option host-name \"pc\";"), &[REPORTED]);
+}
+
+#[test]
+fn domain_name_option_is_the_default_suffix() {
+    let option = "option domain-name \"a.example\";";
+    let suffix = "name_suffix = \"a.example\"";
+    let no_suffix = &format!("!{suffix}");
+    check(&format!("{option} {}", subnet("")), &[suffix, EXACT]);
+    check(&subnet(option), &[suffix, EXACT]);
+    check(&format!("ddns-domainname \"b.example\"; {}", subnet(option)), &[no_suffix, EXACT]);
+    super::check(&subnet(option), &[no_suffix]);
+    for body in [
+        format!("pool {{ range 10.0.0.9; {option} }}"),
+        format!("if exists user-class {{ {option} }}"),
+        format!("class \"c\" {{ {option} }}"),
+        "option domain-name \"a.example b.example\";".to_owned(),
+    ] {
+        check(&subnet(&body), &[REPORTED, "Without `ddns-domainname`", "!name_suffix ="]);
+    }
+}
+
+#[test]
+fn client_without_its_own_updates_cannot_choose_its_domain() {
+    check("ignore client-updates;", &["client_domain = false"]);
+}
+
+#[test]
+fn dhcpv6_gets_no_generated_names() {
+    let name = format!(
+        "{DDNS} ddns-hostname = pick(option fqdn.hostname, option host-name, {FROM_ADDRESS});"
+    );
+    check_pieces(dhcpd(None, &name, ["", ""]), &[REPORTED, "!generated ="]);
+    check_pieces(dhcpd(Some(&name), DDNS, ["", ""]), &["generated = \"\""]);
+    let domain = format!("{DDNS} option domain-name \"a.example\"; subnet6 fd00::/64 {{ }}");
+    check_pieces(dhcpd(None, &domain, ["", ""]), &["Without `ddns-domainname`"]);
+}
