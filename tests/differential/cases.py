@@ -20,6 +20,7 @@ from packets import Client
 ASKED = bytes([1, 3, 6, 12, 15, 26, 42, 43, 66, 67, 121, 224])
 M1, M2 = {"mac": "00:00:5e:00:53:01"}, {"mac": "00:00:5e:00:53:02"}
 R2, IPXE = {"relay": "198.51.100.1"}, {77: b"iPXE"}
+PHONE = {60: b"Phone"}
 SILENCE = {"address": None}
 # The review must name a line, instead of a reply that is the same.
 NAMED = "named"
@@ -30,11 +31,17 @@ def seconds(count):
     return {51: count.to_bytes(4, "big")}
 
 
+def line(code, value):
+    """Returns option 82 with one sub-option: 1 for the circuit ID, or 2 for the remote ID."""
+    return {82: bytes([code, len(value)]) + value}
+
+
 # For each file: clients, and fields of their DHCPACKs. All but SILENCE get an address.
 CASES = {
     "allow-booting.conf": [({}, {})],
     "boot-in-pool.conf": [({}, {"server-name": b"depot", "next-server": "192.0.2.9", "file": b"loader.0"})],
     "copied/dhcpd.conf": [({}, {})],
+    "default-dns-domain.conf": [({81: b"\0\0\0desk.office.example."}, {81: b"\3\xff\xffdesk.lab.example"})],
     "group-around-subnet.conf": [(M1, {3: ip("192.0.2.1")})],
     "host-elsewhere.conf": [(R2 | M1, {3: ip("198.51.100.1"), "file": b""}), (M1 | {"relay": "203.0.113.1"}, SILENCE)],
     "host-lease-time.conf": [(M1, seconds(7200)), (M2 | {60: b"Loader"}, seconds(4000))],
@@ -46,6 +53,7 @@ CASES = {
     "if-last-counts.conf": [(IPXE | {93: b"\0\7"}, {"file": b"menu.ipxe"})],
     "kea-built-in-classes.json": [({60: b"Phone"}, {"file": b"phone.cfg", 6: ip("192.0.2.53")})],
     "kea-comment.json": [({}, {})],
+    "kea-exact-octets.json": [(M1, {"file": b"request"}), (M2, {"file": b"exact"})],
     "kea-global-class.json": [(M1, {15: b"own.example"})],
     "kea-global-mode.json": [(M1, {"address": "192.0.2.7"})],
     "kea-mixed-modes.json": [NAMED],
@@ -55,8 +63,30 @@ CASES = {
     "kea-spellings.json": [({}, {224: b"lab"})],
     "kea-suffix.json": [(M1, {12: b"desk.lab.example.net"})],
     "kea-which-reservation.json": [NAMED, (R2 | M2, {"address": "198.51.100.10"})],
+    "leading-octets.conf": [
+        (line(1, b"\7"), {"file": b""}),
+        (line(1, b"\7\1\5"), {"file": b"slot"}),
+        (line(1, b"\0\1\0\2\5"), {"file": b"port"}),
+    ],
     "leading-zeros.conf": [(M1, {"address": "192.0.2.50"})],
+    "limit-fixed-address.conf": [(PHONE | M1, {}), (PHONE, {}), (PHONE | M2, {}), (PHONE, SILENCE)],
+    "limit-per-modem.conf": [
+        *[(line(2, modem), {}) for modem in (b"m1", b"m2", b"m3", b"m3", b"other", b"other")],
+        *[(line(2, modem), SILENCE) for modem in (b"m1", b"m3")],
+    ],
+    "limit-per-subclass.conf": [
+        (line(1, b"r1/a"), {}),
+        (PHONE | line(1, b"r1/a"), {}),
+        (PHONE | line(1, b"r2/a"), {}),
+        (PHONE | line(1, b"r1/b"), SILENCE),
+    ],
     "match-twice.conf": [({60: b"Phone"}, {42: None}), (M1, {42: None})],
+    "option-spaces.conf": [
+        ({43: b"\1\1x"}, {"file": b""}),
+        ({124: (32473).to_bytes(4, "big") + b"\2\1x"}, {"file": b"enterprise"}),
+        ({200: b"\1\1x"}, {"file": b"late"}),
+    ],
+    "pattern-before-nul.conf": [(line(2, b"sw1\0\7"), {"file": b"switch"}), (line(2, b"sw10"), {"file": b""})],
     "plain.conf": [({82: b"\1\2p1\2\2sw"}, {})] * 30,
     "routes-signed.conf": [({}, {121: bytes.fromhex("18cb0071c0000201")})],
     "subclass-block.conf": [

@@ -1,6 +1,6 @@
 """Configurations of ISC dhcpd."""
 
-from sites import CIRCUITS, MAKERS, NAMES, USERS, VENDORS, Site
+from sites import CIRCUITS, ENTERPRISES, MAKERS, NAMES, USERS, VENDORS, Site
 
 FILE = "dhcpd.conf"
 IMPORT = ["isc-dhcpd", FILE]
@@ -18,6 +18,7 @@ class Configuration(Site):
         self.add("option site-text code 224 = text;")
         self.add("option site-pair code 225 = { ip-address, unsigned integer 16 };")
         self.add("option routes code 121 = array of integer 8;")
+        self.add(f"option vendor-class.maker code {self.pick(ENTERPRISES)} = string;")
         self.spaces = self.some(["radio", "phone"], 2)
         for space in self.spaces:
             self.add(f"option space {space}{self.pick(['', '', ' code width 2 length width 2'])};")
@@ -67,7 +68,16 @@ class Configuration(Site):
             f'option agent.circuit-id = "{self.pick(CIRCUITS)}"',
             f'lcase(option host-name) = "{self.pick(NAMES).lower()}"',
             'option host-name ~= "^till"',
+            'option agent.remote-id ~= "^sw1$"',
+            "exists vendor-class.maker",
+            self.number_test(vendor),
         ])
+
+    def number_test(self, vendor):
+        """Returns a test of a vendor's first octets. The number may be too large for its width."""
+        width = self.pick([1, 2, 4])
+        number = int.from_bytes(vendor.encode()[:width], "big") + (self.pick([0, 0, 256]) if width == 1 else 0)
+        return f"extract-int(option vendor-class-identifier, {8 * width}) {self.pick(['=', '!='])} {number}"
 
     def statements(self, most, conditions=0.15):
         for _ in range(self.random.randint(0, most)):

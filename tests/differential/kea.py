@@ -121,10 +121,19 @@ class Configuration(Site):
             "not option[77].exists",
             f"option[93].hex == 0x000{self.pick('079')}",
             f"substring(pkt4.mac, 0, 3) == 0x{self.pick(MAKERS).replace(':', '')}",
+            self.hexstring_test(),
+            f"pkt4.htype == {self.pick(['1', '0x01', '0x00000001'])}",
+            f"substring(pkt4.hlen, {self.pick('023')}, {self.pick('12')}) == {self.pick(['0x06', '0x0006'])}",
             f"relay4[1].hex == '{self.pick(CIRCUITS)}'",
             f"member('VENDOR_CLASS_{vendor}')",
             f"{self.pick(['', 'not '])}member('{self.pick([*self.classes, 'KNOWN', 'ALL'])}')",
         ])
+
+    def hexstring_test(self):
+        """Returns a comparison with a text that `hexstring` may never write."""
+        separators = [":", ":", "-", ""]
+        text = self.pick([str.lower, str.lower, str.upper])(self.pick(MAKERS)).replace(":", self.pick(separators))
+        return f"hexstring(substring(pkt4.mac, 0, 3), '{self.pick(separators)}') == '{text}'"
 
     def declare_class(self, name):
         declared = {"name": name} | self.options(3) | self.boot(0.6) | self.times(0.2)

@@ -9,6 +9,8 @@ USERS = ["iPXE", "lab"]
 NAMES = ["desk", "Desk", "till-1", "till-2"]
 CIRCUITS = ["eth0/1", "eth0/2"]
 MAKERS = ["02:00:aa", "02:00:bb"]
+REMOTE_IDS = [b"sw1", b"sw10", b"sw1\0\7", b"\0sw1"]
+ENTERPRISES = [9, 32473]
 ASKED = [1, 2, 3, 6, 7, 12, 15, 26, 28, 42, 43, 60, 66, 67, 119, 121, 150, 175, 224, 225]
 
 
@@ -107,5 +109,8 @@ class Site(Generator):
         relay = None if subnet == "10.255.0" else f"{subnet}.1"
         if relay and self.chance(0.4):
             circuit = self.pick(CIRCUITS).encode()
-            options[82] = bytes([1, len(circuit)]) + circuit + b"\2\3sw1"
+            remote = self.pick(REMOTE_IDS)
+            options[82] = bytes([1, len(circuit)]) + circuit + bytes([2, len(remote)]) + remote
+        if self.chance(0.2):
+            options[124] = struct.pack("!I", self.pick(ENTERPRISES)) + b"\2\1x"
         return Client(mac, relay, options)
