@@ -158,7 +158,7 @@ impl<'a> Bench<'a> {
                 idle::tables(out, &mut details, &rows.collect::<Vec<_>>());
             }
             Part::Latency => chart = Some(self.latency(out, &mut details, &cases)),
-            Part::WorstDay => worst_day::table(out, &self.worst_days(&cases)),
+            Part::WorstDay => worst_day::table(out, &mut details, &self.worst_days(&cases)),
             Part::Ipv6 => self.ipv6(out, &mut details, &cases)?,
             Part::Failover => {
                 let timing = Timing::until_all_are_served(self.options.after_fault);

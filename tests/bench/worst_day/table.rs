@@ -6,7 +6,8 @@ use super::Day;
 use crate::failover::time_text;
 use crate::report::thousands;
 
-pub(crate) fn table(out: &mut String, days: &[Day]) {
+/// The causes of failed bulk leasequeries go to `details`, which is printed but not published.
+pub(crate) fn table(out: &mut String, details: &mut String, days: &[Day]) {
     let names: Vec<&str> = days.iter().map(|day| day.case.title).collect();
     let (names, alignment) = (names.join(" | "), "---:|".repeat(days.len()));
     *out += &format!("### A provider's worst day\n\n| | {names} |\n|---|{alignment}\n");
@@ -37,11 +38,15 @@ pub(crate) fn table(out: &mut String, days: &[Day]) {
         "Clients in their responses, IPv4 and IPv6",
         &bulk(|it| it.clients.map(|count| thousands(count.into())).join(" and ")),
     );
+    row(
+        "Bulk leasequery attempts that failed",
+        &bulk(|queries| thousands(queries.failures.values().sum::<u32>().into())),
+    );
     row("Slowest bulk leasequery, with retries", &bulk(|it| time_text(Some(it.slowest))));
     row("Generator: CPU time", &|day| format!("{:.1} s", day.served.cpu_seconds));
     row("Generator: longest lag", &|day| time_text(Some(day.served.longest_lag)));
     *out += "\n";
-    out.extend(days.iter().filter_map(retries));
+    details.extend(days.iter().filter_map(retries));
 }
 
 fn bulk(cell: fn(&BulkQueries) -> String) -> impl Fn(&Day) -> String {
