@@ -1,13 +1,15 @@
 //! `docs/reference/configuration.md` names every key that the configuration reads, and no other.
 
-use crate::sources::{has_old_names, root, rust_files};
+use crate::samples::{assert_rejected, one_file};
+use crate::sources::{SourceFile, has_old_names, read, rust_files, without_tests};
+use anyhow::{Result, ensure};
 use std::collections::BTreeSet;
 
 const PAGE: &str = "docs/reference/configuration.md";
 
 /// Keys as the source asks for them: the first text in a call, alone or after the section it is asked of.
 fn keys_in(source: &str) -> BTreeSet<String> {
-    let code = source.find("#[cfg(test)]\nmod ").map_or(source, |position| &source[..position]);
+    let code = without_tests(source);
     let mut keys = BTreeSet::new();
     for (quote, _) in code.match_indices('"') {
         let before = code[..quote].trim_end();
@@ -25,8 +27,17 @@ fn keys_in(source: &str) -> BTreeSet<String> {
         let Some((key, _)) = code[quote + 1..].split_once('"') else { continue };
         let plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || "_-".contains(c);
         let is_key = key.starts_with(|c: char| c.is_ascii_lowercase()) && key.chars().all(plain);
-        let takes_no_key =
-            ["", "fail", "Err", "Ok", "Some", "strip_prefix", "contains", "warn_if_in_pool"];
+        let takes_no_key = [
+            "",
+            "fail",
+            "Err",
+            "Ok",
+            "Some",
+            "strip_prefix",
+            "starts_with",
+            "contains",
+            "warn_if_in_pool",
+        ];
         if is_key && !takes_no_key.contains(&callee) {
             keys.insert(key.to_owned());
         }
@@ -41,29 +52,41 @@ fn keys_on(page: &str) -> BTreeSet<String> {
     names.filter(|name| !name.starts_with('[')).map(str::to_owned).collect()
 }
 
-#[test]
-fn every_key_stands_on_the_page_of_configuration() {
+fn check_keys(files: &[SourceFile], page: &str) -> Result<()> {
     let mut read = BTreeSet::new();
-    for (path, source) in rust_files() {
+    for (path, source) in files {
         // Expressions are a language of their own, with a page of their own.
         let is_of_expressions = path.starts_with("ops/config/src/expression/");
         let is_reader = path.starts_with("ops/config/src/") && !path.contains("/edit/");
-        let reads_keys = is_reader && !is_of_expressions && !has_old_names(&path);
+        let reads_keys = is_reader && !is_of_expressions && !has_old_names(path);
         if reads_keys && !path.ends_with("tests.rs") && !path.ends_with("fuzz.rs") {
-            read.append(&mut keys_in(&source));
+            read.append(&mut keys_in(source));
         }
     }
-    let page = std::fs::read_to_string(root().join(PAGE)).expect(PAGE);
-    let shown = keys_on(&page);
+    let shown = keys_on(page);
     // A section is shown by its heading.
     let is_shown = |key: &&String| {
         shown.contains(*key) || ["[", "[["].iter().any(|b| page.contains(&format!("`{b}{key}]")))
     };
     let missing: Vec<_> = read.iter().filter(|key| !is_shown(key)).collect();
     let gone: Vec<_> = shown.difference(&read).collect();
-    assert!(missing.is_empty(), "{PAGE} does not say what these keys are: {missing:?}");
-    assert!(gone.is_empty(), "{PAGE} explains keys that nothing reads: {gone:?}");
-    assert!(read.len() > 90, "the source is read: {}", read.len());
+    ensure!(missing.is_empty(), "{PAGE} does not say what these keys are: {missing:?}");
+    ensure!(gone.is_empty(), "{PAGE} explains keys that nothing reads: {gone:?}");
+    ensure!(read.len() > 90, "too few keys were found in the source: {}", read.len());
+    Ok(())
+}
+
+#[test]
+fn every_key_stands_on_the_page_of_configuration() -> Result<()> {
+    check_keys(&rust_files(), &read(PAGE)?)
+}
+
+#[test]
+fn undocumented_and_unread_keys_are_rejected() {
+    let files = one_file("ops/config/src/a.rs", "section.take(\"mclt\")");
+    assert_rejected(check_keys(&files, ""), "these keys are: [\"mclt\"]");
+    assert_rejected(check_keys(&files, "| `mclt`, `old` | x |"), "nothing reads: [\"old\"]");
+    assert_rejected(check_keys(&files, "| `mclt` | x |"), "too few keys");
 }
 
 #[test]

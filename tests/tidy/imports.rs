@@ -1,5 +1,7 @@
 //! The import list: which of our crates may use which, and which foreign crate stands behind which wall.
 
+use crate::samples::assert_rejected;
+use anyhow::{Result, ensure};
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
 
@@ -167,15 +169,29 @@ const PURE: &[(&str, &[&str])] = &[
 ];
 
 /// Normal dependencies, and all kinds together, by crate.
-fn dependencies() -> BTreeMap<String, (BTreeSet<String>, BTreeSet<String>)> {
+type Dependencies = BTreeMap<String, (BTreeSet<String>, BTreeSet<String>)>;
+
+fn metadata() -> serde_json::Value {
     let cargo = std::env::var("CARGO").unwrap_or_else(|_| "cargo".into());
     let output = Command::new(cargo)
         .args(["metadata", "--no-deps", "--offline", "--format-version", "1"])
         .current_dir(env!("CARGO_MANIFEST_DIR"))
         .output()
         .expect("cargo metadata runs");
-    let metadata: serde_json::Value =
-        serde_json::from_slice(&output.stdout).expect("cargo metadata prints JSON");
+    serde_json::from_slice(&output.stdout).expect("cargo metadata prints JSON")
+}
+
+/// Returns the metadata of the workspace, as if `package` also depended on `dependency`.
+fn metadata_with(package: &str, dependency: &str) -> serde_json::Value {
+    let mut metadata = metadata();
+    let packages = metadata["packages"].as_array_mut().expect("packages are a list");
+    let package = packages.iter_mut().find(|entry| entry["name"] == package).expect("our crate");
+    let list = package["dependencies"].as_array_mut().expect("dependencies are a list");
+    list.push(serde_json::json!({ "name": dependency, "kind": null }));
+    metadata
+}
+
+fn dependencies(metadata: &serde_json::Value) -> Dependencies {
     let packages = metadata["packages"].as_array().expect("packages are a list");
     let mut all = BTreeMap::new();
     for package in packages {
@@ -192,44 +208,82 @@ fn dependencies() -> BTreeMap<String, (BTreeSet<String>, BTreeSet<String>)> {
     all
 }
 
-#[test]
-fn every_crate_uses_only_what_stands_in_the_list() {
-    let all = dependencies();
+fn check_our_crates(metadata: &serde_json::Value) -> Result<()> {
+    let all = dependencies(metadata);
     let listed: BTreeSet<&str> = OURS.iter().map(|(name, _)| *name).collect();
     let present: BTreeSet<&str> = all.keys().map(String::as_str).collect();
-    assert_eq!(present, listed, "a crate was added or removed without the list");
+    let differing: Vec<_> = present.symmetric_difference(&listed).collect();
+    ensure!(differing.is_empty(), "added or removed without the list: {differing:?}");
     for (name, allowed) in OURS {
         // `tests` uses everything by design; nothing may use `tests`.
         let used = &all[*name].1;
-        assert!(!used.contains("tests"), "{name} uses tests");
+        ensure!(!used.contains("tests"), "{name} uses tests");
         if *name == "tests" {
             continue;
         }
         let ours = used.iter().filter(|used| listed.contains(used.as_str()));
         let forbidden: Vec<_> = ours.filter(|used| !allowed.contains(&used.as_str())).collect();
-        assert!(forbidden.is_empty(), "{name} must not use {forbidden:?}");
+        ensure!(forbidden.is_empty(), "{name} must not use {forbidden:?}");
     }
+    Ok(())
 }
 
 #[test]
-fn foreign_crates_stay_behind_their_walls() {
-    for (name, (_, every)) in dependencies() {
+fn every_crate_uses_only_what_stands_in_the_list() -> Result<()> {
+    check_our_crates(&metadata())
+}
+
+#[test]
+fn unlisted_crates_and_imports_are_rejected() {
+    let check = |dependency| check_our_crates(&metadata_with("server-wire", dependency));
+    assert_rejected(check("storage"), "server-wire must not use [\"storage\"]");
+    assert_rejected(check("tests"), "server-wire uses tests");
+    let mut renamed = metadata();
+    renamed["packages"][0]["name"] = "unlisted".into();
+    assert_rejected(check_our_crates(&renamed), "unlisted");
+}
+
+fn check_foreign_crates(metadata: &serde_json::Value) -> Result<()> {
+    for (name, (_, every)) in dependencies(metadata) {
         for (foreign, allowed) in FOREIGN {
             let inside = !every.contains(*foreign) || allowed.contains(&name.as_str());
-            assert!(inside, "{name} must not use {foreign}");
+            ensure!(inside, "{name} must not use {foreign}");
         }
     }
+    Ok(())
 }
 
 #[test]
-fn pure_crates_use_nothing_that_could_reach_a_clock_or_a_socket() {
-    let all = dependencies();
+fn foreign_crates_stay_behind_their_walls() -> Result<()> {
+    check_foreign_crates(&metadata())
+}
+
+#[test]
+fn a_confined_crate_in_another_place_is_rejected() {
+    let result = check_foreign_crates(&metadata_with("server-net", "rocksdb"));
+    assert_rejected(result, "server-net must not use rocksdb");
+}
+
+fn check_pure_crates(metadata: &serde_json::Value) -> Result<()> {
+    let all = dependencies(metadata);
     for (name, allowed) in PURE {
         let ours: BTreeSet<&str> = OURS.iter().map(|(name, _)| *name).collect();
         let foreign = all[*name].0.iter().filter(|used| !ours.contains(used.as_str()));
         let forbidden: Vec<_> = foreign.filter(|used| !allowed.contains(&used.as_str())).collect();
-        assert!(forbidden.is_empty(), "{name} is pure and must not use {forbidden:?}");
+        ensure!(forbidden.is_empty(), "{name} is pure and must not use {forbidden:?}");
     }
+    Ok(())
+}
+
+#[test]
+fn pure_crates_use_nothing_that_could_reach_a_clock_or_a_socket() -> Result<()> {
+    check_pure_crates(&metadata())
+}
+
+#[test]
+fn a_runtime_in_a_pure_crate_is_rejected() {
+    let result = check_pure_crates(&metadata_with("server-rules", "tokio"));
+    assert_rejected(result, "server-rules is pure and must not use [\"tokio\"]");
 }
 
 /// The libraries that cargo builds for a package, along these kinds of edges.
@@ -247,22 +301,36 @@ fn built_for(package: &str, edges: &str) -> BTreeSet<String> {
     used
 }
 
+fn check_not_built(package: &str, edges: &str, forbidden: &[&str]) -> Result<()> {
+    let used = built_for(package, edges);
+    let found: Vec<_> = forbidden.iter().filter(|library| used.contains(**library)).collect();
+    ensure!(found.is_empty(), "{package} builds {found:?}");
+    Ok(())
+}
+
 /// A router has no room for a database, and no use for Raft and HTTP.
+const NOT_IN_RELAY: &[&str] =
+    &["rocksdb", "librocksdb_sys", "openraft", "axum", "hyper", "replication_raft"];
+
 #[test]
-fn the_concentrator_is_a_small_program() {
-    let used = built_for("server-relay", "normal");
-    for foreign in ["rocksdb", "librocksdb_sys", "openraft", "axum", "hyper", "replication_raft"] {
-        assert!(!used.contains(foreign), "the concentrator uses {foreign}");
-    }
+fn the_concentrator_is_a_small_program() -> Result<()> {
+    check_not_built("server-relay", "normal", NOT_IN_RELAY)
 }
 
 /// Their tests would otherwise wait minutes for RocksDB.
+const NOT_IN_CONFIG_AND_API: &[&str] = &["rocksdb", "librocksdb_sys", "tokio", "axum"];
+
 #[test]
-fn configuration_and_api_types_are_tested_without_a_database_or_a_runtime() {
-    for package in ["ops-config", "ops-api"] {
-        let used = built_for(package, "normal,build,dev");
-        for foreign in ["rocksdb", "librocksdb_sys", "tokio", "axum"] {
-            assert!(!used.contains(foreign), "`cargo test -p {package}` builds {foreign}");
-        }
+fn configuration_and_api_types_are_tested_without_a_database_or_a_runtime() -> Result<()> {
+    check_not_built("ops-config", "normal,build,dev", NOT_IN_CONFIG_AND_API)?;
+    check_not_built("ops-api", "normal,build,dev", NOT_IN_CONFIG_AND_API)
+}
+
+/// The daemon uses every library of both lists, so this also finds a misspelled name.
+#[test]
+fn a_package_with_heavy_libraries_is_rejected() {
+    for forbidden in [NOT_IN_RELAY, NOT_IN_CONFIG_AND_API] {
+        let result = check_not_built("ops-daemon", "normal", forbidden);
+        assert_rejected(result, &format!("builds {forbidden:?}"));
     }
 }

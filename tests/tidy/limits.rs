@@ -3,7 +3,11 @@
 //! `{FILE NAME}` in the template stands for a constant of that file. Sizes and times get their unit.
 //! A third word, `bytes` or `days`, says what a number is, if its name does not.
 
-use crate::pages::{Token, current, in_units, integer, program, quantity};
+use crate::pages::{
+    GeneratedPage, Program, Token, in_units, integer, program, quantity, sample_program,
+};
+use crate::samples::assert_rejected;
+use anyhow::{Context, Result};
 
 const TEMPLATE: &str = include_str!("limits.template");
 
@@ -15,9 +19,7 @@ fn expression<'a>(tokens: &'a [Token], name: &str) -> Option<&'a [Token]> {
     declared.splitn(2, |token| *token == Token::Sign('=')).nth(1)
 }
 
-#[test]
-fn the_page_of_limits_has_the_values_of_the_source() {
-    let program = program();
+fn limits_page(template: &str, program: &Program) -> Result<GeneratedPage> {
     let value = |reference: &str| {
         let words: Vec<&str> = reference.split(' ').collect();
         let (_, _, tokens) = program.iter().find(|(_, path, _)| path == words[0])?;
@@ -30,13 +32,27 @@ fn the_page_of_limits_has_the_values_of_the_source() {
             _ => None,
         }
     };
-    let mut parts = TEMPLATE.split(['{', '}']);
+    let mut parts = template.split(['{', '}']);
     let mut page = String::new();
     while let Some(text) = parts.next() {
         page += text;
-        page.extend(parts.next().map(|reference| {
-            value(reference).unwrap_or_else(|| panic!("limits.template: no value for {reference}"))
-        }));
+        if let Some(reference) = parts.next() {
+            page += &value(reference)
+                .with_context(|| format!("limits.template: no value for {reference}"))?;
+        }
     }
-    current("reference/limits", "Limits", &page);
+    Ok(GeneratedPage::new("reference/limits", "Limits", &page))
+}
+
+#[test]
+fn the_page_of_limits_has_the_values_of_the_source() -> Result<()> {
+    limits_page(TEMPLATE, program())?.update_or_compare()
+}
+
+#[test]
+fn missing_and_changed_limits_are_rejected() -> Result<()> {
+    let program = sample_program("a/src/a.rs", "const SIZE_MAX: usize = 7;");
+    assert_rejected(limits_page("{a/src/a.rs GONE}", &program), "no value for a/src/a.rs GONE");
+    assert_rejected(limits_page("{a/src/a.rs SIZE_MAX}", &program)?.compare(), "is stale");
+    Ok(())
 }

@@ -1,6 +1,8 @@
 //! Links between pages lead somewhere, and every page is reached from the README.
 
-use crate::sources::{root, rust_files};
+use crate::samples::{assert_rejected, one_file};
+use crate::sources::{SourceFile, read, root, rust_files};
+use anyhow::{Result, ensure};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Component, Path, PathBuf};
@@ -38,10 +40,13 @@ fn resolve(page: &str, target: &str) -> String {
     path.display().to_string()
 }
 
-#[test]
-fn links_lead_somewhere_and_every_page_is_reached_from_the_readme() {
-    let pages: BTreeMap<String, Page> =
-        pages().into_iter().map(|page| (page.path.clone(), page)).collect();
+fn sample_page(path: &str, text: &str) -> Page {
+    Page { path: path.to_owned(), text: text.to_owned() }
+}
+
+fn check_links(pages: &[Page]) -> Result<()> {
+    let pages: BTreeMap<String, &Page> =
+        pages.iter().map(|page| (page.path.clone(), page)).collect();
     let anchors: BTreeMap<&String, BTreeSet<String>> =
         pages.iter().map(|(path, page)| (path, anchors(page))).collect();
     let mut dead = Vec::new();
@@ -59,7 +64,7 @@ fn links_lead_somewhere_and_every_page_is_reached_from_the_readme() {
             }
         }
     }
-    assert!(dead.is_empty(), "these links lead nowhere:\n{}", dead.join("\n"));
+    ensure!(dead.is_empty(), "these links lead nowhere:\n{}", dead.join("\n"));
     let mut reached = BTreeSet::from(["README.md".to_owned()]);
     let mut open: Vec<String> = reached.iter().cloned().collect();
     while let Some(path) = open.pop() {
@@ -67,15 +72,29 @@ fn links_lead_somewhere_and_every_page_is_reached_from_the_readme() {
         open.extend(targets.filter(|target| reached.insert((*target).clone())).cloned());
     }
     let lost: Vec<_> = pages.keys().filter(|path| !reached.contains(*path)).collect();
-    assert!(lost.is_empty(), "no link leads from README.md to {lost:?}; docs/README.md has a list");
+    ensure!(lost.is_empty(), "no link leads from README.md to {lost:?}; docs/README.md has a list");
+    Ok(())
 }
 
 #[test]
-fn the_source_names_only_pages_that_exist() {
-    let files = ["Cargo.toml", "deny.toml", "Makefile"].into_iter().map(|path| {
-        (path.to_owned(), fs::read_to_string(root().join(path)).expect("a file of the root"))
-    });
-    for (path, text) in rust_files().into_iter().chain(files) {
+fn links_lead_somewhere_and_every_page_is_reached_from_the_readme() -> Result<()> {
+    check_links(&pages())
+}
+
+#[test]
+fn dead_links_and_unreachable_pages_are_rejected() {
+    let check = |readme| {
+        check_links(&[sample_page("README.md", readme), sample_page("CHANGELOG.md", "# Changes")])
+    };
+    assert_rejected(check("[a](gone.md)"), "README.md:1: gone.md");
+    assert_rejected(check("![a](gone.png)"), "README.md:1: gone.png");
+    assert_rejected(check("[a](CHANGELOG.md#gone)"), "README.md:1: CHANGELOG.md#gone");
+    assert_rejected(check("# Here\n[a](#gone)"), "README.md:2: #gone");
+    assert_rejected(check("No links."), "no link leads from README.md to [\"CHANGELOG.md\"]");
+}
+
+fn check_named_pages(files: &[SourceFile]) -> Result<()> {
+    for (path, text) in files {
         for (start, _) in text.match_indices("docs/") {
             let is_path = |c: char| c.is_ascii_alphanumeric() || "/-_.".contains(c);
             let name = text[start..].split(|c| !is_path(c)).next().expect("one part at least");
@@ -88,21 +107,37 @@ fn the_source_names_only_pages_that_exist() {
                 entry == beginning
                     || (folder.ends_with("decisions") && entry.starts_with(beginning))
             });
-            assert!(exists || beginning.is_empty(), "{path} names {name}, which does not exist");
+            ensure!(exists || beginning.is_empty(), "{path} names {name}, which does not exist");
         }
     }
+    Ok(())
 }
 
 #[test]
-fn pages_name_only_targets_of_the_makefile() {
-    let makefile = fs::read_to_string(root().join("Makefile")).expect("Makefile");
+fn the_source_names_only_pages_that_exist() -> Result<()> {
+    let mut files = rust_files();
+    for path in ["Cargo.toml", "deny.toml", "Makefile"] {
+        files.push((path.to_owned(), read(path)?));
+    }
+    check_named_pages(&files)
+}
+
+#[test]
+fn a_reference_to_a_missing_page_is_rejected() {
+    for page in ["operate/gone.md", "gone/tests.md", "develop/decisions/9999"] {
+        let files = one_file("a.rs", &format!("// See docs/{page}."));
+        assert_rejected(check_named_pages(&files), &format!("{page}, which does not exist"));
+    }
+}
+
+fn check_make_commands(pages: &[Page], makefile: &str) -> Result<()> {
     let parts = include_str!("../runner/parts.rs");
     let lists = makefile.lines().filter_map(|line| {
         line.strip_prefix(".PHONY:").or_else(|| line.strip_prefix("LONG_PARTS :="))
     });
     let targets: Vec<&str> = lists.flat_map(str::split_whitespace).collect();
     let mut count = 0;
-    for page in pages() {
+    for page in pages {
         for (number, words) in page.commands("make") {
             for word in words {
                 count += 1;
@@ -113,11 +148,28 @@ fn pages_name_only_targets_of_the_makefile() {
                 } else {
                     targets.contains(&name)
                 };
-                assert!(stands, "{}:{number}: the Makefile has no {name}", page.path);
+                ensure!(stands, "{}:{number}: the Makefile has no {name}", page.path);
             }
         }
     }
-    assert!(count > 5, "the pages are read: {count}");
+    ensure!(count > 5, "too few make commands were found: {count}");
+    Ok(())
+}
+
+#[test]
+fn pages_name_only_targets_of_the_makefile() -> Result<()> {
+    check_make_commands(&pages(), &read("Makefile")?)
+}
+
+#[test]
+fn unknown_make_targets_and_variables_are_rejected() {
+    let check = |command: &str| {
+        let page = sample_page("a.md", &format!("```\n{command}\n```\n"));
+        check_make_commands(&[page], ".PHONY: test\nPARTS ?=\n")
+    };
+    assert_rejected(check("make gone"), "a.md:2: the Makefile has no gone");
+    assert_rejected(check("# make test GONE=1"), "the Makefile has no GONE");
+    assert_rejected(check("make test PARTS=unit"), "too few make commands");
 }
 
 #[test]

@@ -1,15 +1,14 @@
 //! The alert rules and the Grafana board use metrics that exist, and each alert has its section in
 //! docs/operate/monitoring.md. That the alerts fire is shown by tests/monitoring.
 
-use crate::pages::metrics;
-use crate::sources::root;
+use crate::pages::{Program, metrics, program, sample_program};
+use crate::samples::assert_rejected;
+use crate::sources::read;
+use anyhow::{Result, ensure};
 use std::collections::BTreeSet;
 
 const PAGE: &str = "docs/operate/monitoring.md";
-
-fn read(path: &str) -> String {
-    std::fs::read_to_string(root().join(path)).expect("a file of ours")
-}
+const RULES: &str = "ops/deploy/alerts.yml";
 
 /// The values of a key in alerts.yml, in the order of the file.
 fn values(rules: &str, key: &str) -> Vec<String> {
@@ -25,11 +24,9 @@ fn series(text: &str) -> BTreeSet<&str> {
     words.filter(|word| word.starts_with("leasehold_") || word.starts_with("leasehold:")).collect()
 }
 
-#[test]
-fn rules_and_board_use_metrics_that_exist() {
-    let (rules, board) = (read("ops/deploy/alerts.yml"), read("ops/deploy/grafana.json"));
-    let recorded = values(&rules, "record");
-    let metrics = metrics();
+fn check_series(rules: &str, board: &str, program: &Program) -> Result<()> {
+    let recorded = values(rules, "record");
+    let metrics = metrics(program);
     let exists = |name: &str| {
         let of_histogram = ["_bucket", "_sum", "_count"].iter().any(|end| {
             let metric = name.strip_suffix(end).and_then(|name| metrics.get(name));
@@ -37,26 +34,68 @@ fn rules_and_board_use_metrics_that_exist() {
         });
         of_histogram || metrics.contains_key(name) || recorded.iter().any(|known| known == name)
     };
-    for (file, text) in [("alerts.yml", &rules), ("grafana.json", &board)] {
-        let used = series(text);
-        assert!(used.len() > 10, "{file} is read");
-        let unknown: Vec<&str> = used.into_iter().filter(|name| !exists(name)).collect();
-        assert!(unknown.is_empty(), "ops/deploy/{file}: no metric is called {unknown:?}");
+    let files = [("alerts.yml", series(rules)), ("grafana.json", series(board))];
+    for (file, used) in &files {
+        let unknown: Vec<_> = used.iter().filter(|name| !exists(name)).collect();
+        ensure!(unknown.is_empty(), "ops/deploy/{file}: no metric is called {unknown:?}");
     }
+    for (file, used) in &files {
+        ensure!(used.len() > 10, "too few metrics were found in {file}");
+    }
+    Ok(())
 }
 
 #[test]
-fn every_alert_has_its_section_in_the_page() {
-    let (rules, page) = (read("ops/deploy/alerts.yml"), read(PAGE));
-    let alerts = values(&rules, "alert");
+fn rules_and_board_use_metrics_that_exist() -> Result<()> {
+    check_series(&read(RULES)?, &read("ops/deploy/grafana.json")?, program())
+}
+
+#[test]
+fn unknown_metrics_are_rejected() {
+    let program = sample_program("a/src/a.rs", "gauge!(\"leasehold_up\")");
+    let check = |rules, board| check_series(rules, board, &program);
+    assert_rejected(check("expr: leasehold_gone > 0", ""), "alerts.yml: no metric is called");
+    assert_rejected(check("expr: leasehold:gone > 0", ""), "[\"leasehold:gone\"]");
+    assert_rejected(check("", "rate(leasehold_up_sum[1m])"), "grafana.json: no metric is called");
+    assert_rejected(check("leasehold_up", "leasehold_up"), "too few metrics");
+}
+
+fn check_alerts(rules: &str, page: &str) -> Result<()> {
+    let alerts = values(rules, "alert");
+    ensure!(!alerts.is_empty(), "no alerts were found");
     let expected: Vec<String> =
         alerts.iter().map(|alert| format!("{PAGE}#{}", alert.to_lowercase())).collect();
-    assert_eq!(values(&rules, "page"), expected, "the annotation `page` of each alert");
     let installed = |page: &String| page.replace("docs/", "file:///usr/share/doc/leasehold/");
-    assert_eq!(values(&rules, "runbook_url"), expected.iter().map(installed).collect::<Vec<_>>());
-    assert_eq!(values(&rules, "description").len(), alerts.len(), "each alert has a description");
+    let urls = expected.iter().map(installed).collect();
+    for (key, expected) in [("page", expected), ("runbook_url", urls)] {
+        let present = values(rules, key);
+        ensure!(present == expected, "the annotations `{key}` are {present:?}, not {expected:?}");
+    }
+    ensure!(values(rules, "description").len() == alerts.len(), "an alert has no description");
     let sections = page.lines().filter_map(|line| line.strip_prefix("### "));
     let sections: BTreeSet<&str> = sections.collect();
     let alerts: BTreeSet<&str> = alerts.iter().map(String::as_str).collect();
-    assert_eq!(sections, alerts, "the sections of {PAGE}, and the alerts");
+    let differing: Vec<_> = sections.symmetric_difference(&alerts).collect();
+    ensure!(differing.is_empty(), "the sections of {PAGE} and the alerts differ in {differing:?}");
+    Ok(())
+}
+
+#[test]
+fn every_alert_has_its_section_in_the_page() -> Result<()> {
+    check_alerts(&read(RULES)?, &read(PAGE)?)
+}
+
+#[test]
+fn alerts_without_annotations_or_sections_are_rejected() {
+    let rules = format!(
+        "- alert: Down\n  description: It is down.\n  page: {PAGE}#down\n  \
+         runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#down\n"
+    );
+    let without = |key| check_alerts(&rules.replace(key, "other"), "### Down");
+    assert_rejected(without("alert"), "no alerts");
+    assert_rejected(without("page"), "`page`");
+    assert_rejected(without("runbook_url"), "`runbook_url`");
+    assert_rejected(without("description"), "no description");
+    assert_rejected(check_alerts(&rules, ""), "differ in [\"Down\"]");
+    assert_rejected(check_alerts(&rules, "### Down\n### Gone"), "differ in [\"Gone\"]");
 }

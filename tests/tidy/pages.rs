@@ -4,10 +4,13 @@
 //! The source is read as text, in tokens: strings, names, signs and doc comments. That is enough
 //! to find what stands in tables and macro calls, and needs nothing of ours to be built.
 
-use crate::sources::{has_old_names, root, rust_files};
+use crate::samples::{assert_rejected, one_file};
+use crate::sources::{SourceFile, has_old_names, read, root, rust_files, without_tests};
+use anyhow::{Context, Result, bail, ensure};
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::Peekable;
 use std::str::Chars;
+use std::sync::LazyLock;
 
 /// What source text is made of, as far as it matters here.
 #[derive(Clone, Debug, PartialEq)]
@@ -21,7 +24,7 @@ pub(crate) enum Token {
 
 /// The tokens of a source file before its tests.
 fn tokens(source: &str) -> Vec<Token> {
-    let code = source.find("#[cfg(test)]\nmod ").map_or(source, |position| &source[..position]);
+    let code = without_tests(source);
     let mut chars = code.chars().peekable();
     let mut tokens = Vec::new();
     while let Some(c) = chars.next() {
@@ -88,14 +91,36 @@ fn is(token: Option<&Token>, sign: char) -> bool {
     token == Some(&Token::Sign(sign))
 }
 
+/// The crate, the path and the tokens of a source file.
+type ProgramFile = (String, String, Vec<Token>);
+pub(crate) type Program = [ProgramFile];
+
 /// The source files that are part of the program, with their crates.
-pub(crate) fn program() -> Vec<(String, String, Vec<Token>)> {
-    let program = rust_files().into_iter().filter_map(|(path, source)| {
+pub(crate) fn program() -> &'static Program {
+    static PROGRAM: LazyLock<Vec<ProgramFile>> = LazyLock::new(|| program_of(&rust_files()));
+    &PROGRAM
+}
+
+/// Returns a program that consists of one file.
+pub(crate) fn sample_program(path: &str, source: &str) -> Vec<ProgramFile> {
+    program_of(&one_file(path, source))
+}
+
+/// Returns the real program, with more source text at the end of one file.
+pub(crate) fn program_with(file: &str, addition: &str) -> Vec<ProgramFile> {
+    let mut program = program().to_vec();
+    let found = program.iter_mut().find(|(_, path, _)| path == file);
+    found.expect("the file is part of the program").2.extend(tokens(addition));
+    program
+}
+
+fn program_of(files: &[SourceFile]) -> Vec<ProgramFile> {
+    let program = files.iter().filter_map(|(path, source)| {
         let (folder, file) = path.split_once("/src/")?;
         let is_test =
             path.starts_with("tests/") || file.ends_with("tests.rs") || file.contains("/tests/");
-        (!is_test && !has_old_names(&path))
-            .then(|| (folder.replace('/', "-"), path.clone(), tokens(&source)))
+        (!is_test && !has_old_names(path))
+            .then(|| (folder.replace('/', "-"), path.clone(), tokens(source)))
     });
     program.collect()
 }
@@ -109,9 +134,9 @@ pub(crate) struct Metric {
 }
 
 /// Every name that begins as our metrics do, with what stands around it.
-pub(crate) fn metrics() -> BTreeMap<String, Metric> {
+pub(crate) fn metrics(program: &Program) -> BTreeMap<String, Metric> {
     let mut metrics: BTreeMap<String, Metric> = BTreeMap::new();
-    for (home, _, tokens) in program() {
+    for (home, _, tokens) in program {
         for (position, token) in tokens.iter().enumerate() {
             let Token::Text(name) = token else { continue };
             let plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_';
@@ -164,8 +189,7 @@ fn rest_of_call(tokens: &[Token]) -> (String, Vec<String>) {
     (meaning, labels)
 }
 
-#[test]
-fn every_metric_has_a_meaning_and_the_page_is_current() {
+fn metrics_page(program: &Program) -> Result<GeneratedPage> {
     let mut page = String::from(
         "This page lists the Prometheus metrics. `leasehold` serves its metrics at `/metrics` on \
          the [admin port](../operate/admin-port.md), and `leasehold-relay` serves its own at the \
@@ -174,7 +198,7 @@ fn every_metric_has_a_meaning_and_the_page_is_current() {
          | name | kind | labels | meaning | crate |\n| --- | --- | --- | --- | --- |\n",
     );
     let mut silent = Vec::new();
-    for (name, metric) in metrics() {
+    for (name, metric) in metrics(program) {
         if metric.meaning.is_empty() {
             silent.push(name.clone());
         }
@@ -183,8 +207,21 @@ fn every_metric_has_a_meaning_and_the_page_is_current() {
         let Metric { kind, home, .. } = &metric;
         page += &format!("| `{name}` | {kind} | {} | {meaning} | {home} |\n", labels.join(" "));
     }
-    assert!(silent.is_empty(), "no help text for {silent:?}");
-    current("reference/metrics", "Metrics", &page);
+    ensure!(silent.is_empty(), "no help text for {silent:?}");
+    Ok(GeneratedPage::new("reference/metrics", "Metrics", &page))
+}
+
+#[test]
+fn every_metric_has_a_meaning_and_the_page_is_current() -> Result<()> {
+    metrics_page(program())?.update_or_compare()
+}
+
+#[test]
+fn undocumented_metrics_are_rejected() -> Result<()> {
+    let page = |source| metrics_page(&program_with("ops/src/main.rs", source));
+    assert_rejected(page("gauge!(\"leasehold_new\")"), "no help text for [\"leasehold_new\"]");
+    assert_rejected(page("describe_gauge!(\"leasehold_new\", \"A text\")")?.compare(), "is stale");
+    Ok(())
 }
 
 /// Name, expression and documentation of every public constant in these tokens.
@@ -286,20 +323,19 @@ pub(crate) fn quantity(name: &str, expression: &[Token], doc: &str) -> Option<St
     }
 }
 
-#[test]
-fn the_page_of_constants_is_current() {
+fn constants_page(program: &Program) -> Result<GeneratedPage> {
     let mut page = String::from(
         "This page lists the sizes and timeouts in each crate's `limits.rs`. \
          [Limits](../reference/limits.md) lists the limits that affect operators.\n\n",
     );
-    for (home, path, tokens) in program() {
+    for (home, path, tokens) in program {
         if !path.ends_with("/limits.rs") {
             continue;
         }
         page += &format!("## {home}\n\n| name | value | meaning |\n| --- | --- | --- |\n");
-        for (name, expression, doc) in constants(&tokens) {
+        for (name, expression, doc) in constants(tokens) {
             let Some(value) = quantity(name, expression, doc) else {
-                panic!("{path}: `quantity` cannot evaluate {name}: {expression:?}");
+                bail!("{path}: `quantity` cannot evaluate {name}: {expression:?}");
             };
             // Links between items lead nowhere on this page.
             let doc = doc.trim_end_matches('.').replace("[`", "`").replace("`]", "`");
@@ -310,7 +346,20 @@ fn the_page_of_constants_is_current() {
         }
         page.push('\n');
     }
-    current("develop/constants", "Constants", page.trim_end());
+    Ok(GeneratedPage::new("develop/constants", "Constants", &page))
+}
+
+#[test]
+fn the_page_of_constants_is_current() -> Result<()> {
+    constants_page(program())?.update_or_compare()
+}
+
+#[test]
+fn undocumented_and_unreadable_constants_are_rejected() -> Result<()> {
+    let page = |source| constants_page(&program_with("server/rules/src/limits.rs", source));
+    assert_rejected(page("pub const NEW: u8 = two();"), "cannot evaluate NEW");
+    assert_rejected(page("pub const NEW: u8 = 2;")?.compare(), "is stale");
+    Ok(())
 }
 
 #[test]
@@ -340,9 +389,9 @@ fn limits_are_printed_with_units_or_not_at_all() {
 }
 
 /// The tokens of one source file.
-pub(crate) fn tokens_of(file: &str) -> Vec<Token> {
-    let found = program().into_iter().find(|(_, path, _)| path == file);
-    found.expect("the file is part of the program").2
+pub(crate) fn tokens_of<'a>(program: &'a Program, file: &str) -> Result<&'a [Token]> {
+    let found = program.iter().find(|(_, path, _)| path == file);
+    Ok(&found.with_context(|| format!("{file} is not part of the program"))?.2)
 }
 
 /// A name of ours as words: `AddressList` is "address list".
@@ -358,9 +407,8 @@ fn words(name: &str) -> String {
 }
 
 /// Code, name, format and document of every option that the codec knows.
-fn options(family: &str) -> Vec<(String, String, String, String)> {
-    let rows = tokens_of(&format!("server/wire/src/{family}/options/registry.rs"));
-    let rows = rows.windows(5).filter_map(|row| match row {
+fn options(registry: &[Token]) -> Vec<(String, String, String, String)> {
+    let rows = registry.windows(5).filter_map(|row| match row {
         [
             Token::Name(code),
             Token::Name(_),
@@ -374,8 +422,7 @@ fn options(family: &str) -> Vec<(String, String, String, String)> {
 }
 
 /// Every format with what its documentation says.
-fn formats(family: &str) -> Vec<(String, String)> {
-    let source = tokens_of(&format!("server/wire/src/{family}/options/format.rs"));
+fn formats(source: &[Token]) -> Vec<(String, String)> {
     let start = source.windows(2).position(|words| {
         words == [Token::Name("enum".to_owned()), Token::Name("Format".to_owned())]
     });
@@ -388,36 +435,59 @@ fn formats(family: &str) -> Vec<(String, String)> {
     rows.collect()
 }
 
-#[test]
-fn the_page_of_options_is_current() {
+fn options_page(program: &Program) -> Result<GeneratedPage> {
     let page = format!(
         "Use these option names in the `options` and `options6` sections of network.toml, in \
          class expressions, and in leasequeries. [Configuration](configuration.md#options) \
          describes the syntax.\n\n## DHCPv4\n\n{}\n## DHCPv6\n\n{}",
-        tables_of_options("v4", 140, 30),
-        tables_of_options("v6", 70, 20),
+        tables_of_options(program, "v4", 140, 30)?,
+        tables_of_options(program, "v6", 70, 20)?,
     );
-    current("reference/options", "Options", &page);
+    Ok(GeneratedPage::new("reference/options", "Options", &page))
+}
+
+#[test]
+fn the_page_of_options_is_current() -> Result<()> {
+    options_page(program())?.update_or_compare()
+}
+
+#[test]
+fn undocumented_options_and_formats_are_rejected() -> Result<()> {
+    let page = |row| options_page(&program_with("server/wire/src/v4/options/registry.rs", row));
+    assert_rejected(page("250 NEW \"new\" Odd \"RFC 1\""), "option 250: unknown format Odd");
+    assert_rejected(page("250 NEW \"new\" AddressList \"RFC 1\"")?.compare(), "is stale");
+    assert_rejected(tables_of_options(program(), "v4", 1000, 0), "too few");
+    Ok(())
 }
 
 /// The tables of one family, which has more than so many options and formats.
-fn tables_of_options(family: &str, options_min: usize, formats_min: usize) -> String {
-    let options = options(family);
+fn tables_of_options(
+    program: &Program,
+    family: &str,
+    options_min: usize,
+    formats_min: usize,
+) -> Result<String> {
+    let folder = format!("server/wire/src/{family}/options");
+    let options = options(tokens_of(program, &format!("{folder}/registry.rs"))?);
     let mut page = String::from("| code | name | format | document |\n| --- | --- | --- | --- |\n");
     for (code, name, format, source) in &options {
         page += &format!("| {code} | `{name}` | {} | {source} |\n", words(format));
     }
     page += "\nIn network.toml, an option's value is a string, a number or a list, depending on its format:\n\n";
     page += "| format | value |\n| --- | --- |\n";
-    let formats = formats(family);
+    let formats = formats(tokens_of(program, &format!("{folder}/format.rs"))?);
     for (name, doc) in &formats {
         page += &format!("| {} | {} |\n", words(name), doc.trim_end_matches('.'));
     }
-    assert!(options.len() > options_min && formats.len() > formats_min, "the tables are read");
+    ensure!(
+        options.len() > options_min && formats.len() > formats_min,
+        "too few options or formats were found in {folder}"
+    );
     for (code, _, format, _) in &options {
-        assert!(formats.iter().any(|(name, _)| name == format), "option {code}: {format}");
+        let is_known = formats.iter().any(|(name, _)| name == format);
+        ensure!(is_known, "option {code}: unknown format {format}");
     }
-    page
+    Ok(page)
 }
 
 struct Event {
@@ -426,8 +496,7 @@ struct Event {
 }
 
 /// Every event that the programs write, and the texts in their files `events.rs`.
-fn events() -> (BTreeMap<String, Event>, BTreeMap<String, String>) {
-    let program = program();
+fn events(program: &Program) -> (BTreeMap<String, Event>, BTreeMap<String, String>) {
     // One table for each program.
     let tables = program.iter().filter(|(_, path, _)| path.ends_with("/events.rs"));
     let tables: Vec<_> = tables.map(|(_, _, tokens)| tokens).collect();
@@ -450,7 +519,7 @@ fn events() -> (BTreeMap<String, Event>, BTreeMap<String, String>) {
         texts.extend(name.map(|name| (name, text.clone())));
     }
     let mut events = BTreeMap::new();
-    for (home, _, tokens) in &program {
+    for (home, _, tokens) in program {
         for (position, words) in tokens.windows(3).enumerate() {
             let [Token::Name(word), Token::Sign('='), value] = words else { continue };
             if word != "event" {
@@ -483,9 +552,8 @@ fn level_before(tokens: &[Token]) -> String {
     call.unwrap_or_default()
 }
 
-#[test]
-fn every_event_has_a_text_for_the_operator_and_the_page_is_current() {
-    let (events, texts) = events();
+fn events_page(program: &Program) -> Result<GeneratedPage> {
+    let (events, texts) = events(program);
     // What only a developer asks for needs no text.
     let told = |event: &Event| !["debug", "trace"].contains(&event.level.as_str());
     let silent: Vec<&String> = events
@@ -493,9 +561,9 @@ fn every_event_has_a_text_for_the_operator_and_the_page_is_current() {
         .filter(|(name, event)| told(event) && !texts.contains_key(*name))
         .map(|(name, _)| name)
         .collect();
-    assert!(silent.is_empty(), "events.rs has no text for {silent:?}");
+    ensure!(silent.is_empty(), "events.rs has no text for {silent:?}");
     let gone: Vec<&String> = texts.keys().filter(|name| !events.contains_key(*name)).collect();
-    assert!(gone.is_empty(), "nobody writes {gone:?}, which events.rs explains");
+    ensure!(gone.is_empty(), "nobody writes {gone:?}, which events.rs explains");
     let mut page = String::from(
         "This page explains each log event. To find an event in the log, search for `event=NAME`. \
          For notifications of lease changes, which other programs can subscribe to, see \
@@ -506,22 +574,57 @@ fn every_event_has_a_text_for_the_operator_and_the_page_is_current() {
         let homes = event.homes.iter().cloned().collect::<Vec<_>>().join(" ");
         page += &format!("| `{name}` | {} | {} | {homes} |\n", event.level, texts[name]);
     }
-    current("reference/events", "Log events", &page);
+    Ok(GeneratedPage::new("reference/events", "Log events", &page))
 }
 
-/// Writes the page if that is asked for, and compares it.
-pub(crate) fn current(name: &str, title: &str, body: &str) {
-    let page = format!(
-        "# {title}\n\n{}\n\nThis page is generated from the source code. \
-         To regenerate it, see [Tests](../develop/tests.md#pages-that-are-generated).\n",
-        body.trim_end()
-    );
-    let path = root().join("docs").join(format!("{name}.md"));
-    if std::env::var_os("UPDATE_DOCS").is_some() {
-        std::fs::write(&path, &page).expect("docs/ is writable");
+#[test]
+fn every_event_has_a_text_for_the_operator_and_the_page_is_current() -> Result<()> {
+    events_page(program())?.update_or_compare()
+}
+
+#[test]
+fn unexplained_and_unused_events_are_rejected() -> Result<()> {
+    let page = |source: &str| events_page(&sample_program("a/src/events.rs", source));
+    let call = "tracing::warn!(event = \"new\");";
+    let text = "[(\"new\", \"A text\")]";
+    assert_rejected(page(call), "no text for [\"new\"]");
+    assert_rejected(page(text), "nobody writes [\"new\"]");
+    assert_rejected(page(&format!("{call} {text}"))?.compare(), "is stale");
+    Ok(())
+}
+
+/// The text that a page must have.
+#[derive(Debug)]
+pub(crate) struct GeneratedPage {
+    pub(crate) path: String,
+    pub(crate) text: String,
+    /// The environment variable that asks for the page to be written.
+    pub(crate) update_variable: &'static str,
+}
+
+impl GeneratedPage {
+    pub(crate) fn new(name: &str, title: &str, body: &str) -> Self {
+        let text = format!(
+            "# {title}\n\n{}\n\nThis page is generated from the source code. \
+             To regenerate it, see [Tests](../develop/tests.md#pages-that-are-generated).\n",
+            body.trim_end()
+        );
+        GeneratedPage { path: format!("docs/{name}.md"), text, update_variable: "UPDATE_DOCS" }
     }
-    let present = std::fs::read_to_string(&path).unwrap_or_default();
-    assert!(present == page, "docs/{name}.md is stale: run with UPDATE_DOCS=1");
+
+    /// Never writes, so that a bad sample cannot replace the real page.
+    pub(crate) fn compare(&self) -> Result<()> {
+        let GeneratedPage { path, text, update_variable } = self;
+        ensure!(read(path)? == *text, "{path} is stale: run with {update_variable}=1");
+        Ok(())
+    }
+
+    pub(crate) fn update_or_compare(&self) -> Result<()> {
+        if std::env::var_os(self.update_variable).is_some() {
+            std::fs::write(root().join(&self.path), &self.text)?;
+        }
+        self.compare()
+    }
 }
 
 #[test]

@@ -3,21 +3,50 @@
 use std::hint::black_box;
 use std::panic::catch_unwind;
 
-use crate::sources::root;
+use anyhow::{Result, ensure};
 
-#[test]
-fn delivered_programs_are_fully_optimized() {
-    let manifest = std::fs::read_to_string(root().join("Cargo.toml")).expect("Cargo.toml is read");
+use crate::samples::assert_rejected;
+use crate::sources::read;
+
+fn check_release_profile(manifest: &str) -> Result<()> {
     let release = manifest.split("\n[").filter(|section| section.starts_with("profile.release"));
     let lines: Vec<&str> = release.flat_map(str::lines).collect();
-    assert!(lines.contains(&"lto = \"fat\""));
+    ensure!(lines.contains(&"lto = \"fat\""), "the release profile has no fat LTO");
     let levels: Vec<&str> = lines.into_iter().filter(|line| line.contains("opt-level")).collect();
-    assert_eq!(levels, ["librocksdb-sys.opt-level = 2"]);
+    ensure!(levels == ["librocksdb-sys.opt-level = 2"], "unexpected optimization: {levels:?}");
+    Ok(())
 }
 
 #[test]
-fn tests_run_with_overflow_checks_and_debug_assertions() {
-    let advice = "run the tests with the profile `dev` or `checked`";
-    assert!(catch_unwind(|| black_box(u8::MAX) + 1).is_err(), "no overflow checks: {advice}");
-    assert!(catch_unwind(|| debug_assert!(black_box(false))).is_err(), "no assertions: {advice}");
+fn delivered_programs_are_fully_optimized() -> Result<()> {
+    check_release_profile(&read("Cargo.toml")?)
+}
+
+#[test]
+fn a_less_optimized_release_profile_is_rejected() -> Result<()> {
+    let manifest = read("Cargo.toml")?;
+    let check = |lines| check_release_profile(&manifest.replace("lto = \"fat\"", lines));
+    assert_rejected(check("lto = \"thin\""), "no fat LTO");
+    assert_rejected(check("lto = \"fat\"\nopt-level = 1"), "opt-level = 1");
+    Ok(())
+}
+
+fn check_panics<T>(feature: &str, violation: fn() -> T) -> Result<()> {
+    ensure!(
+        catch_unwind(violation).is_err(),
+        "no {feature}: run the tests with the profile `dev` or `checked`"
+    );
+    Ok(())
+}
+
+#[test]
+fn tests_run_with_overflow_checks_and_debug_assertions() -> Result<()> {
+    check_panics("overflow checks", || black_box(u8::MAX) + 1)?;
+    check_panics("assertions", || debug_assert!(black_box(false)))
+}
+
+#[test]
+fn an_overflow_that_wraps_is_rejected() {
+    let result = check_panics("overflow checks", || black_box(u8::MAX).wrapping_add(1));
+    assert_rejected(result, "no overflow checks");
 }

@@ -1,6 +1,8 @@
 //! The page of reasons: every label for silence or a DHCPNAK has a text for operators.
 
-use crate::pages::{Token, current, tokens_of};
+use crate::pages::{GeneratedPage, Program, Token, program, program_with, tokens_of};
+use crate::samples::assert_rejected;
+use anyhow::{Result, ensure};
 use std::collections::BTreeSet;
 
 /// The table of reasons. Its rows define the variants and labels of `DropReason`.
@@ -48,8 +50,8 @@ const OF_MEMBERS: &[&str] = &[
 ];
 
 /// The labels that match arms give to the variants of an enum. Longer texts have spaces.
-fn labels_of(file: &str, name: &str) -> BTreeSet<String> {
-    let tokens = tokens_of(file);
+fn labels_of(program: &Program, file: &str, name: &str) -> Result<BTreeSet<String>> {
+    let tokens = tokens_of(program, file)?;
     let mut inside = String::new();
     let mut labels = BTreeSet::new();
     for words in tokens.windows(7) {
@@ -68,13 +70,13 @@ fn labels_of(file: &str, name: &str) -> BTreeSet<String> {
             labels.insert(label.clone());
         }
     }
-    assert!(!labels.is_empty(), "{file} has labels of {name}");
-    labels
+    ensure!(!labels.is_empty(), "{file} has no labels of {name}");
+    Ok(labels)
 }
 
 /// The values of constants of type `&str` whose names begin so.
-fn constants_of(file: &str, beginning: &str) -> BTreeSet<String> {
-    let tokens = tokens_of(file);
+fn constants_of(program: &Program, file: &str, beginning: &str) -> Result<BTreeSet<String>> {
+    let tokens = tokens_of(program, file)?;
     let values = tokens.windows(7).filter_map(|words| match words {
         [
             Token::Name(word),
@@ -88,19 +90,21 @@ fn constants_of(file: &str, beginning: &str) -> BTreeSet<String> {
         _ => None,
     });
     let values: BTreeSet<String> = values.collect();
-    assert!(!values.is_empty(), "{file} has constants {beginning}");
-    values
+    ensure!(!values.is_empty(), "{file} has no constants {beginning}");
+    Ok(values)
 }
 
-#[test]
-fn every_reason_has_a_text_for_the_operator_and_the_page_is_current() {
-    let of_enums = ENUMS.iter().flat_map(|(file, name)| labels_of(file, name));
-    let of_constants = CONSTANTS.iter().flat_map(|(file, name)| constants_of(file, name));
-    let all = of_enums.chain(of_constants);
-    let mut reasons: BTreeSet<String> =
-        all.filter(|label| !OF_MEMBERS.contains(&&label[..])).collect();
+fn reasons_page(program: &Program) -> Result<GeneratedPage> {
+    let mut reasons = BTreeSet::new();
+    for (file, name) in ENUMS {
+        reasons.extend(labels_of(program, file, name)?);
+    }
+    for (file, beginning) in CONSTANTS {
+        reasons.extend(constants_of(program, file, beginning)?);
+    }
+    reasons.retain(|label| !OF_MEMBERS.contains(&&label[..]));
     let mut rows = Vec::new();
-    for row in tokens_of(TABLE).windows(5) {
+    for row in tokens_of(program, TABLE)?.windows(5) {
         let [before, Token::Text(label), Token::Sign(','), Token::Text(text), Token::Sign(';')] =
             row
         else {
@@ -108,16 +112,16 @@ fn every_reason_has_a_text_for_the_operator_and_the_page_is_current() {
         };
         let has_variant = *before == Token::Sign('>');
         if has_variant {
-            assert!(reasons.insert(label.clone()), "two reasons have the label {label}");
+            ensure!(reasons.insert(label.clone()), "two reasons have the label {label}");
         }
         rows.push((label.clone(), text.clone()));
     }
     let explained: BTreeSet<String> = rows.iter().map(|(label, _)| label.clone()).collect();
     let silent: Vec<&String> = reasons.difference(&explained).collect();
-    assert!(silent.is_empty(), "{TABLE} has no text for {silent:?}");
+    ensure!(silent.is_empty(), "{TABLE} has no text for {silent:?}");
     let gone: Vec<&String> = explained.difference(&reasons).collect();
-    assert!(gone.is_empty(), "there is no reason {gone:?}, which {TABLE} explains");
-    assert_eq!(rows.len(), explained.len(), "each reason stands in one row");
+    ensure!(gone.is_empty(), "there is no reason {gone:?}, which {TABLE} explains");
+    ensure!(rows.len() == explained.len(), "{TABLE} has two rows for one reason");
     let mut page = String::from(
         "This page lists the reasons why a server may drop or reject a DHCP request. [`leasehold \
          why`](../operate/why.md) shows which reasons affected a given client. The metric \
@@ -127,5 +131,24 @@ fn every_reason_has_a_text_for_the_operator_and_the_page_is_current() {
     for (label, text) in &rows {
         page += &format!("| `{label}` | {text} |\n");
     }
-    current("reference/reasons", "Reasons", &page);
+    Ok(GeneratedPage::new("reference/reasons", "Reasons", &page))
+}
+
+#[test]
+fn every_reason_has_a_text_for_the_operator_and_the_page_is_current() -> Result<()> {
+    reasons_page(program())?.update_or_compare()
+}
+
+#[test]
+fn unexplained_unused_and_repeated_reasons_are_rejected() -> Result<()> {
+    let page = |source: &str| reasons_page(&program_with(TABLE, source));
+    let text = "\"new\", \"A text\";";
+    assert_rejected(page("SilentReason::New => \"new\""), "no text for [\"new\"]");
+    assert_rejected(page(text), "there is no reason [\"new\"]");
+    assert_rejected(page(&format!("A => {text} B => {text}")), "two reasons have the label new");
+    assert_rejected(page(&format!("A => {text} {text}")), "two rows");
+    assert_rejected(page(&format!("A => {text}"))?.compare(), "is stale");
+    assert_rejected(labels_of(program(), TABLE, "Renamed"), "no labels");
+    assert_rejected(constants_of(program(), TABLE, "RENAMED"), "no constants");
+    Ok(())
 }

@@ -2,13 +2,22 @@
 //! `docs/develop/rule-map.md` says where.
 
 use crate::deviations::{COMPLETE_GROUPS, DEVIATIONS};
-use crate::sources::{namespace_suites, root, rust_files};
+use crate::pages::GeneratedPage;
+use crate::samples::{assert_rejected, one_file};
+use crate::sources::{SourceFile, namespace_suites, read, rust_files};
+use anyhow::{Result, ensure};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Where each ID stands: files of code, files of tests.
-fn places() -> BTreeMap<String, (BTreeSet<String>, BTreeSet<String>)> {
-    let mut places: BTreeMap<String, (BTreeSet<String>, BTreeSet<String>)> = BTreeMap::new();
-    for (path, text) in rust_files().into_iter().chain(namespace_suites()) {
+type Places = BTreeMap<String, (BTreeSet<String>, BTreeSet<String>)>;
+
+fn sources() -> Vec<SourceFile> {
+    [rust_files(), namespace_suites()].concat()
+}
+
+fn places(files: &[SourceFile]) -> Places {
+    let mut places = Places::new();
+    for (path, text) in files {
         if path.starts_with("tests/tidy/") {
             continue;
         }
@@ -46,38 +55,62 @@ fn ids(comment: &str) -> Vec<String> {
         .collect()
 }
 
-#[test]
-fn every_rule_at_the_code_is_proven_by_a_test() {
-    let unproven: Vec<_> = places()
+fn check_proofs(files: &[SourceFile]) -> Result<()> {
+    let unproven: Vec<_> = places(files)
         .into_iter()
         .filter(|(_, (code, tests))| !code.is_empty() && tests.is_empty())
         .map(|(id, (code, _))| format!("{id} in {code:?}"))
         .collect();
-    assert!(unproven.is_empty(), "no test says `proves [..]`:\n{}", unproven.join("\n"));
+    ensure!(unproven.is_empty(), "no test says `proves [..]`:\n{}", unproven.join("\n"));
+    Ok(())
 }
 
 #[test]
-fn every_requirement_is_fulfilled_or_says_why_not() {
-    let page = "docs/reference/rules.md";
-    let rules = std::fs::read_to_string(root().join(page)).expect(page);
+fn every_rule_at_the_code_is_proven_by_a_test() -> Result<()> {
+    check_proofs(&sources())
+}
+
+#[test]
+fn a_rule_without_a_test_is_rejected() {
+    let files = one_file("server/a.rs", "// [H-1, AV-Q4]\n// proves [H-1]");
+    assert_rejected(check_proofs(&files), "AV-Q4 in {\"server/a.rs\"}");
+}
+
+fn check_requirements(rules: &str, files: &[SourceFile]) -> Result<()> {
     let required = rules.lines().filter_map(|line| line.strip_prefix("- **")?.split_once("**"));
     let required = required
         .map(|(id, _)| id)
         .filter(|id| id.split_once('-').is_some_and(|(group, _)| COMPLETE_GROUPS.contains(&group)));
-    let places = places();
+    let places = places(files);
     let mut count = 0;
     for id in required {
         count += 1;
         let stands =
             places.get(id).is_some_and(|(code, tests)| !code.is_empty() || !tests.is_empty());
         let excused = DEVIATIONS.iter().any(|(deviation, _)| *deviation == id);
-        assert!(stands != excused, "{id}: at the code or a test: {stands}, a deviation: {excused}");
+        ensure!(stands != excused, "{id}: at the code or a test: {stands}, a deviation: {excused}");
     }
-    assert!(count > 350, "the list of requirements is read: {count}");
+    ensure!(count > 350, "too few requirements were found: {count}");
+    Ok(())
 }
 
 #[test]
-fn the_rule_map_is_current() {
+fn every_requirement_is_fulfilled_or_says_why_not() -> Result<()> {
+    check_requirements(&read("docs/reference/rules.md")?, &sources())
+}
+
+#[test]
+fn unanswered_requirements_and_stale_deviations_are_rejected() {
+    let check = |id: &str, source: &str| {
+        check_requirements(&format!("- **{id}** A rule."), &one_file("server/a.rs", source))
+    };
+    let (excused, _) = DEVIATIONS[0];
+    assert_rejected(check("H-1", ""), "H-1: at the code or a test: false, a deviation: false");
+    assert_rejected(check(excused, &format!("// [{excused}]")), "true, a deviation: true");
+    assert_rejected(check("H-1", "// [H-1]"), "too few requirements");
+}
+
+fn rule_map(files: &[SourceFile]) -> GeneratedPage {
     let mut map = String::from(
         "# Rule map\n\nThis page shows where each rule is implemented and tested. The IDs are \
          defined in [the rules](../reference/rules.md); `AV-` rules are defined in \
@@ -86,17 +119,25 @@ fn the_rule_map_is_current() {
     let list = |files: &BTreeSet<String>| {
         files.iter().map(|file| format!("`{file}`")).collect::<Vec<_>>().join(" ")
     };
-    for (id, (code, tests)) in places() {
+    for (id, (code, tests)) in places(files) {
         map.push_str(&format!("| {id} | {} | {} |\n", list(&code), list(&tests)));
     }
     map.push_str("\n## Not fulfilled\n\n| ID | reason |\n| --- | --- |\n");
     for (id, reason) in DEVIATIONS {
         map.push_str(&format!("| {id} | {reason} |\n"));
     }
-    let path = root().join("docs/develop/rule-map.md");
-    if std::env::var_os("UPDATE_RULE_MAP").is_some() {
-        std::fs::write(&path, &map).expect("docs/ is writable");
-    }
-    let present = std::fs::read_to_string(&path).unwrap_or_default();
-    assert!(present == map, "docs/develop/rule-map.md is stale: run with UPDATE_RULE_MAP=1");
+    let path = "docs/develop/rule-map.md".to_owned();
+    GeneratedPage { path, text: map, update_variable: "UPDATE_RULE_MAP" }
+}
+
+#[test]
+fn the_rule_map_is_current() -> Result<()> {
+    rule_map(&sources()).update_or_compare()
+}
+
+#[test]
+fn a_citation_that_the_rule_map_lacks_is_rejected() {
+    let mut files = sources();
+    files.extend(one_file("server/new.rs", "// [H-1]"));
+    assert_rejected(rule_map(&files).compare(), "is stale");
 }

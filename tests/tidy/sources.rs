@@ -1,8 +1,14 @@
 //! Every source file of ours: words, headings.
 
+use anyhow::{Context, Result, bail, ensure};
 use std::path::Path;
 
+use crate::samples::{assert_rejected, one_file};
+
 pub(crate) use tests::pages::root;
+
+/// A path from the root, and the text of that file.
+pub(crate) type SourceFile = (String, String);
 
 /// Words that stand for unfinished work, in pieces so that this file does not find itself.
 const BANNED: &[&str] = &[
@@ -14,19 +20,28 @@ const BANNED: &[&str] = &[
     concat!("for", " now,"),
 ];
 
+/// Reads a file by its path from the root.
+pub(crate) fn read(path: &str) -> Result<String> {
+    std::fs::read_to_string(root().join(path)).with_context(|| format!("cannot read {path}"))
+}
+
 /// Every Rust file of ours with its path from the root, sorted.
-pub(crate) fn rust_files() -> Vec<(String, String)> {
+pub(crate) fn rust_files() -> Vec<SourceFile> {
+    files_with_extension("rs")
+}
+
+pub(crate) fn files_with_extension(extension: &str) -> Vec<SourceFile> {
     let root = root();
     let mut files = Vec::new();
     for folder in ["server", "replication", "storage", "ops", "tests"] {
-        collect(&root.join(folder), "rs", &root, &mut files);
+        collect(&root.join(folder), extension, &root, &mut files);
     }
     files.sort();
     files
 }
 
 /// The scripts that test with the real kernel, in the same form.
-pub(crate) fn namespace_suites() -> Vec<(String, String)> {
+pub(crate) fn namespace_suites() -> Vec<SourceFile> {
     let mut files = Vec::new();
     collect(&root().join("tests/namespaces"), "sh", &root(), &mut files);
     files
@@ -37,7 +52,17 @@ pub(crate) fn has_old_names(path: &str) -> bool {
     path.ends_with("/old_names.rs")
 }
 
-fn collect(folder: &Path, wanted: &str, root: &Path, files: &mut Vec<(String, String)>) {
+/// Returns the source before its inline test module. A mere declaration, `mod tests;`, may precede
+/// the code.
+pub(crate) fn without_tests(source: &str) -> &str {
+    let is_inline = |start: &usize| {
+        source[*start..].lines().nth(1).is_some_and(|declaration| declaration.ends_with('{'))
+    };
+    let mut starts = source.match_indices("#[cfg(test)]\nmod ").map(|(start, _)| start);
+    starts.find(is_inline).map_or(source, |start| &source[..start])
+}
+
+fn collect(folder: &Path, wanted: &str, root: &Path, files: &mut Vec<SourceFile>) {
     for entry in std::fs::read_dir(folder).expect("a folder of ours").flatten() {
         let path = entry.path();
         let name = entry.file_name();
@@ -51,42 +76,101 @@ fn collect(folder: &Path, wanted: &str, root: &Path, files: &mut Vec<(String, St
     }
 }
 
+/// Without this, the checks of Rust files would also pass if no file were found.
 #[test]
-fn unfinished_work_is_not_committed() {
-    for (path, text) in rust_files() {
+fn the_source_tree_is_found() {
+    let files = rust_files();
+    for folder in ["server/", "replication/", "storage/", "ops/daemon/", "tests/"] {
+        assert!(files.iter().any(|(path, _)| path.starts_with(folder)), "{folder}");
+    }
+}
+
+fn check_banned_words(files: &[SourceFile]) -> Result<()> {
+    for (path, text) in files {
         for word in BANNED {
-            let found = text.lines().position(|line| line.contains(word));
-            assert_eq!(found, None, "{path}:{}: {word}", found.unwrap_or(0) + 1);
+            if let Some(index) = text.lines().position(|line| line.contains(word)) {
+                bail!("{path}:{}: {word}", index + 1);
+            }
         }
     }
+    Ok(())
 }
 
 #[test]
-fn every_file_says_what_it_is_for() {
-    for (path, text) in rust_files() {
-        let tests_beside = path.ends_with("_tests.rs") || path.ends_with("/tests.rs");
-        assert!(tests_beside || text.starts_with("//!") || text.starts_with("#!["), "{path}");
+fn unfinished_work_is_not_committed() -> Result<()> {
+    check_banned_words(&rust_files())
+}
+
+#[test]
+fn each_banned_word_is_rejected() {
+    // The tildes hide the samples from the real check.
+    for line in [
+        "// T~ODO: later",
+        "// F~IXME",
+        "// X~XX",
+        "#[i~gnore]",
+        "// i~n a real system, this would sync",
+        "// f~or now, do nothing",
+    ] {
+        let text = format!("//! Sample.\n{}\n", line.replace('~', ""));
+        assert_rejected(check_banned_words(&one_file("a.rs", &text)), "a.rs:2");
     }
 }
 
+fn check_module_comments(files: &[SourceFile]) -> Result<()> {
+    for (path, text) in files {
+        let tests_beside = path.ends_with("_tests.rs") || path.ends_with("/tests.rs");
+        ensure!(tests_beside || text.starts_with("//!"), "{path} does not begin with `//!`");
+    }
+    Ok(())
+}
+
 #[test]
-fn unsafe_code_stands_only_where_sockets_are() {
-    for (path, text) in rust_files() {
-        let allowed = path.starts_with("server/link/") || path.starts_with("tests/tidy/");
-        let found = text.contains(concat!("allow(unsafe", "_code)"));
-        assert!(allowed || !found, "{path} allows unsafe code");
+fn every_file_says_what_it_is_for() -> Result<()> {
+    check_module_comments(&rust_files())
+}
+
+#[test]
+fn a_file_without_a_module_comment_is_rejected() {
+    for text in ["use std::fs;\n", "// A plain comment.\n", "#![no_main]\n"] {
+        assert_rejected(check_module_comments(&one_file("a.rs", text)), "does not begin");
     }
 }
 
 /// With the path of its module as target, an audit line would disappear at the level `warn`.
-#[test]
-fn every_log_line_of_the_daemon_names_its_target() {
-    for (path, text) in rust_files().iter().filter(|(path, _)| path.starts_with("ops/daemon/")) {
-        for level in ["error", "warn", "info", "debug", "trace"] {
-            for arguments in text.split(&format!("tracing::{level}!(")).skip(1) {
-                let has_target = arguments.trim_start().starts_with("target: targets::");
-                assert!(has_target, "{path}: a log line needs a target of process/targets.rs");
+fn check_log_targets(files: &[SourceFile]) -> Result<()> {
+    for (path, text) in files.iter().filter(|(path, _)| path.starts_with("ops/daemon/")) {
+        let text = without_tests(text);
+        for level in ["error", "warn", "info", "debug", "trace", "event"] {
+            let call = format!("{level}!(");
+            for (start, _) in text.match_indices(&call) {
+                let is_other_macro =
+                    text[..start].ends_with(|c: char| c.is_alphabetic() || c == '_');
+                let arguments = text[start + call.len()..].trim_start();
+                ensure!(
+                    is_other_macro || arguments.starts_with("target: targets::"),
+                    "{path}: a log line needs a target of process/targets.rs"
+                );
             }
         }
+    }
+    Ok(())
+}
+
+#[test]
+fn every_log_line_of_the_daemon_names_its_target() -> Result<()> {
+    check_log_targets(&rust_files())
+}
+
+#[test]
+fn a_log_line_without_a_target_is_rejected() {
+    for text in [
+        "tracing::warn!(event = \"a\");",
+        "#[cfg(test)]\nmod tests;\ntracing::warn!(event = \"a\");",
+        "use tracing::info;\ninfo!(event = \"a\");",
+        "tracing::error!(\n    target: \"mine\", event = \"a\");",
+    ] {
+        let files = one_file("ops/daemon/src/a.rs", text);
+        assert_rejected(check_log_targets(&files), "needs a target");
     }
 }
