@@ -49,6 +49,7 @@ mod packets;
 mod prefix_delegation;
 mod proxy;
 mod query_times;
+mod readme;
 mod reconciliation;
 mod reconciliation6;
 mod redundancy;
