@@ -5,7 +5,7 @@
 #   --light  use an unoptimized library, which compiles faster; for the dev profile
 #
 # The crate librocksdb-sys compiles more than 300 files one by one, and most of that time goes into
-# parsing the same headers. This script compiles the same sources with the same options as a few
+# parsing the same headers. This script compiles the sources in use with the same options as a few
 # large translation units. The library is cached by version, compiler and flags, in
 # leasehold/rocksdb of $XDG_CACHE_HOME (default ~/.cache). See docs/develop/decisions/0020.
 #
@@ -20,6 +20,9 @@ root=$(cd "$(dirname "$0")/.." && pwd)
 . "$root/storage/build-env.sh"
 
 UNITS=6
+# Optional features that neither the rest of RocksDB nor its C API refers to.
+UNUSED='"utilities/(agg_merge|blob_db|cassandra|env_mirror|fault_injection|persistent_cache|'
+UNUSED+='simulator_cache|sorted_run_builder)'
 # Peak memory of g++ for one unit, with a margin.
 KIB_PER_JOB=$((2400 * 1024))
 
@@ -90,7 +93,7 @@ compile() {
   cd "$folder/units"
   size=$(((${#files[@]} + UNITS - 1) / UNITS))
   for ((unit = 0; unit < UNITS; unit++)); do
-    printf '#include "%s"\n' "${files[@]:unit*size:size}" >"$unit.cc"
+    printf '#include "%s"\n' "${files[@]:unit*size:size}" | grep -Ev "$UNUSED" >"$unit.cc"
   done
   say "compiling RocksDB $version into $folder, $jobs of $UNITS parts at a time. This takes some minutes, once."
   # shellcheck disable=SC2016 # The inner shell expands them.
