@@ -10,7 +10,8 @@ WITH_RUST := . storage/build-env.sh &&
 
 # cargo with the cached RocksDB, which it compiles first if need be.
 CARGO := storage/bin/cargo
-RUNNER = $(WITH_RUST) $(CARGO_TARGET_DIR)/debug/leasehold-tests $(if $(TEST_PROFILE),--profile $(TEST_PROFILE))
+RUNNER = $(WITH_RUST) TEST_CORES=$$(jobs_that_fit $$KIB_PER_TEST_CORE) \
+	$(CARGO_TARGET_DIR)/debug/leasehold-tests $(if $(TEST_PROFILE),--profile $(TEST_PROFILE))
 
 DEMO_OPTIONS ?=
 # How many seconds of demo traffic the charts of `make pictures` show.

@@ -88,8 +88,8 @@ const UPGRADE: Part = Part {
     ..LONG_AS_ROOT
 };
 
-/// Tests that start servers wait most of the time.
-const TWO_PER_CORE: &str = "--test-threads ${RUST_TEST_THREADS:-$((2 * $(nproc)))}";
+/// Tests that start servers wait most of the time. `make` lowers `TEST_CORES` if memory is short.
+const TWO_PER_CORE: &str = "--test-threads ${RUST_TEST_THREADS:-$((2 * ${TEST_CORES:-$(nproc)}))}";
 const ONE_BY_ONE: &str = "--test-threads 1 --show-output";
 const MEASURE: &str = "export LEASEHOLD_DEADLINES=1";
 const FULL_SIZE: &str = "export LEASEHOLD_LONG=1 LEASEHOLD_DEADLINES=1";
