@@ -35,6 +35,7 @@ jobs:
           - differential6
           - boot
           - packages
+          - first-run
           - browser
           - screens
           - kea-api

@@ -455,6 +455,14 @@ pub(crate) const PARTS: &[Part] = &[
         ..LONG
     },
     Part {
+        name: "first-run",
+        about: "the set-up of make demo and make test in a clean Debian 13",
+        steps: &[Script("first-run", "tests/packages/first-run.sh")],
+        packages: &["peers"],
+        profile: "dev",
+        ..LONG
+    },
+    Part {
         name: "browser",
         about: "all tests of the console in Chromium (CONSOLE_PICTURES)",
         steps: &[Script("browser", "tests/console/run.sh")],
