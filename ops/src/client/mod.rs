@@ -240,6 +240,8 @@ fn read_token(file: &Path) -> Result<String> {
 pub(crate) struct AdminClient {
     agent: ureq::Agent,
     base: String,
+    /// The Unix socket that carries the calls in place of the port at `base`.
+    socket: Option<PathBuf>,
     token: Option<String>,
     /// The version that a change replaces.
     if_match: Option<String>,
@@ -269,7 +271,8 @@ impl AdminClient {
             true => unix_socket::agent(config.build(), target.directory()),
             false => config.build().into(),
         };
-        Ok(AdminClient { agent, base, token, if_match: None, accepts_legacy: false })
+        let socket = uses_socket.then(|| target.directory().join(LOCAL_SOCKET));
+        Ok(AdminClient { agent, base, socket, token, if_match: None, accepts_legacy: false })
     }
 
     /// Returns the URL of the member.
@@ -423,6 +426,9 @@ impl AdminClient {
     }
 
     fn unanswered(&self, error: &ureq::Error) -> anyhow::Error {
+        if let Some(socket) = &self.socket {
+            return unix_socket::unanswered(socket, error);
+        }
         let base = &self.base;
         if let Some(proxy) = self.agent.config().proxy() {
             return anyhow!(

@@ -1,5 +1,6 @@
 //! Sends the calls of a client through the Unix socket in a data directory.
 
+use anyhow::anyhow;
 use ops_daemon::http::local_socket;
 use std::io::{self, ErrorKind, Read, Write};
 use std::os::unix::net::UnixStream;
@@ -14,6 +15,21 @@ use ureq::{Agent, Error};
 /// Returns an agent that sends every call to the member with this data directory.
 pub(super) fn agent(config: Config, data_dir: &Path) -> Agent {
     Agent::with_parts(config, UnixConnector(data_dir.to_owned()), DefaultResolver::default())
+}
+
+/// Explains why a call through `socket` got no response.
+pub(super) fn unanswered(socket: &Path, error: &Error) -> anyhow::Error {
+    let socket = socket.display();
+    match error {
+        Error::Io(error) if error.kind() == ErrorKind::PermissionDenied => anyhow!(
+            "cannot connect to the member's socket {socket}: {error}; run `systemctl restart \
+             leasehold` to recreate the socket with the correct permissions"
+        ),
+        _ => anyhow!(
+            "no response from the member's socket {socket}: {error}; check `systemctl status \
+             leasehold`, and restart the member if the error persists"
+        ),
+    }
 }
 
 #[derive(Debug)]

@@ -12,6 +12,9 @@ use std::path::Path;
 
 /// The name of the socket in the data directory.
 pub const LOCAL_SOCKET: &str = "admin.sock";
+/// The data directory, which has mode 0700, decides who can reach the socket. Connecting requires
+/// write permission, so with a stricter mode the backup unit would need `CAP_DAC_OVERRIDE`.
+const MODE: u32 = 0o666;
 
 /// Calls `action` with a short path to the socket. The limit is 107 bytes, and the path of a data
 /// directory may be longer.
@@ -27,7 +30,7 @@ pub(crate) fn remove(data_dir: &Path) {
 
 pub(crate) fn bind(data_dir: &Path) -> io::Result<UnixListener> {
     let listener = with_path(data_dir, |path| UnixListener::bind(path))?;
-    fs::set_permissions(data_dir.join(LOCAL_SOCKET), Permissions::from_mode(0o600))?;
+    fs::set_permissions(data_dir.join(LOCAL_SOCKET), Permissions::from_mode(MODE))?;
     listener.set_nonblocking(true)?;
     Ok(listener)
 }

@@ -3,7 +3,7 @@
 //! Every step of a caller has a timeout. `connections.rs` decides which connections are closed if
 //! there are too many.
 
-use super::connections::{AdminConnection, AdminConnections, Admission};
+use super::connections::{AdminConnection, AdminConnections, Admission, PLACES_PER_ADDRESS};
 use super::error::ApiError;
 use super::plain_http;
 use axum::Router;
@@ -164,8 +164,9 @@ pub(crate) async fn serve_all(
     shutdown.shutdown().await;
 }
 
-/// Serves the Unix socket until `stop` is done and the open calls are answered. Only the owner of
-/// the data directory can connect, so there is no limit. Calls need a token as on the port.
+/// Serves the Unix socket until `stop` is done and the open calls are answered. Calls need a token
+/// as on the port. Connections without one are limited, because an administrator may have opened
+/// the data directory to other users.
 pub(crate) async fn serve_local(
     socket: std::os::unix::net::UnixListener,
     router: Router,
@@ -173,6 +174,7 @@ pub(crate) async fn serve_local(
 ) {
     let Ok(socket) = UnixListener::from_std(socket) else { return };
     let (service, shutdown) = (TowerToHyperService::new(router), GracefulShutdown::new());
+    let mut unauthenticated: VecDeque<ServedConnection> = VecDeque::new();
     let mut stop = pin!(stop);
     loop {
         let accepted = tokio::select! {
@@ -185,7 +187,19 @@ pub(crate) async fn serve_local(
         };
         let address = SocketAddr::from(([127, 0, 0, 1], 0));
         let caller = CallerConnection { address, uses_tls: false, has_valid_token: false.into() };
-        tokio::spawn(answer_calls(stream, service.clone(), Arc::new(caller), shutdown.watcher()));
+        let caller = Arc::new(caller);
+        unauthenticated.retain(|connection| !connection.is_over() && !connection.has_valid_token());
+        if unauthenticated.len() == PLACES_PER_ADDRESS
+            && let Some(oldest) = unauthenticated.pop_front()
+        {
+            metrics::counter!("leasehold_admin_connections_closed_total").increment(1);
+            oldest.task.abort();
+        }
+        let served = answer_calls(stream, service.clone(), caller.clone(), shutdown.watcher());
+        let task = tokio::spawn(served).abort_handle();
+        unauthenticated.push_back(ServedConnection { caller, task });
+        // As on the port, the new connection runs before the next one is accepted.
+        tokio::task::yield_now().await;
     }
     drop(socket);
     shutdown.shutdown().await;
