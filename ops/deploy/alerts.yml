@@ -201,6 +201,19 @@ groups:
           description: "If all members lose their data, leases and configuration changes made since the last backup cannot be recovered."
           page: docs/operate/monitoring.md#leaseholdbackupoverdue
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdbackupoverdue
+      - alert: LeaseholdBackupNeverSucceeded
+        # The range keeps a reinstalled member from alerting before its next backup is due.
+        expr: |
+          time() - (leasehold_backup_timer_enabled_timestamp_seconds > 0) > 36 * 3600
+            unless ignoring (kind) max_over_time(leasehold_backup_last_success_timestamp_seconds{kind="scheduled"}[7d]) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The backup timer on {{ $labels.instance }} was enabled {{ $value | humanizeDuration }} ago, but has never succeeded"
+          action: "Check `journalctl -u leasehold-backup` on that machine, fix the cause, and run `systemctl start leasehold-backup.timer leasehold-backup.service`."
+          description: "This machine has no scheduled backup of the member. If all members lose their data, it may be impossible to recover the leases and the configuration."
+          page: docs/operate/monitoring.md#leaseholdbackupneversucceeded
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdbackupneversucceeded
       - alert: LeaseholdDiskSlow
         expr: |
           rate(leasehold_log_fsync_seconds_sum[2m]) / rate(leasehold_log_fsync_seconds_count[2m]) > 0.05

@@ -3,6 +3,7 @@
 # LeaseholdMemberFarAway and LeaseholdLinkSlow need a bad link, so only rules_test.yml has them. It also has
 # LeaseholdDefaultLimitRefuses, whose counter the suite `abuse` raises. faults6.sh has the stages of DHCPv6.
 # LeaseholdPartnerMayServe needs a pair: outage_test.yml has its rule, and the suite `cluster` its gauge.
+# LeaseholdBackupNeverSucceeded needs systemd: backup_test.yml has its rule, and tests/packages/units.sh its gauge.
 #
 # Usage: alerts.sh
 # A pair with a witness, clients, an access concentrator and Prometheus run in network namespaces.

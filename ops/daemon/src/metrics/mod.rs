@@ -2,6 +2,7 @@
 //!
 //! The other crates declare their own metrics. The gauges here need the whole member.
 
+mod backup_timer;
 pub(crate) mod last_backup;
 pub(crate) mod member_gauges;
 pub(crate) mod old_names;
@@ -159,6 +160,12 @@ fn describe() {
         "Time of the last verified backup taken from this member, as a Unix timestamp; 0 if there \
          has been no backup."
     );
+    describe_gauge!(
+        "leasehold_backup_timer_enabled_timestamp_seconds",
+        Unit::Seconds,
+        "Time at which `leasehold-backup.timer` was enabled on this member's machine, as a Unix \
+         timestamp; 0 if the timer is not enabled."
+    );
     gauge(
         "leasehold_damaged_folders",
         "Number of subdirectories under `damaged` in the data directory. Each automatic repair \
@@ -273,13 +280,14 @@ pub(crate) fn show_verdict(verdict: &Verdict) {
     }
 }
 
-/// Shows the free space on the disk of the data directory, the damaged files in it, and the last
-/// backups. If the disk hangs, this call waits.
+/// Shows the free space on the disk of the data directory, the damaged files in it, and the state
+/// of backups. If the disk hangs, this call waits.
 pub(crate) fn show_disk(data_dir: &Path) {
     let free = DiskSpace::of(data_dir).map_or(f64::NAN, |disk| disk.free_bytes as f64);
     gauge!("leasehold_disk_free_bytes").set(free);
     gauge!("leasehold_damaged_folders").set(storage::repairs_kept(data_dir) as f64);
     last_backup::show(data_dir);
+    backup_timer::show();
 }
 
 fn one_if(holds: bool) -> f64 {
