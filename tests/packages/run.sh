@@ -42,6 +42,7 @@ fi
   # A background job would otherwise ignore Ctrl-C.
   trap - INT
   check "installation in containers" "${as_root[@]}" tests/packages/suite.sh "$packages"
+  check "the units with each kind of admin port" "${as_root[@]}" tests/packages/units.sh "$packages"
   check "the Compose file and the playbook" "${as_root[@]}" tests/packages/examples.sh "$packages"
   check "the commands of the manual" "${as_root[@]}" tests/packages/pages.sh "$packages"
 ) >"$work/containers.log" &
