@@ -1,4 +1,4 @@
-//! `leasehold demo`: everything on loopback.
+//! `leasehold demo`: everything on this machine.
 
 use crate::demo::{self, Plan};
 use anyhow::Result;

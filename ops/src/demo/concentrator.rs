@@ -1,8 +1,9 @@
 //! An access concentrator between the clients and the servers of the demonstration.
 //!
-//! Two network namespaces are connected to this machine like two devices: `servers -- concentrator
-//! -- subscribers`. `leasehold-relay` runs in the one in the middle. Each namespace belongs to a
-//! process that waits for the end of its standard input. So nothing is left behind, however the
+//! Three network namespaces are connected like three devices: `servers -- concentrator --
+//! subscribers`. `leasehold-relay` runs in the one in the middle. No link ends in the host's
+//! namespace, so its firewall and its routes have no effect. Each namespace belongs to a process
+//! that waits for the end of its standard input. So nothing is left behind, however the
 //! demonstration ends.
 
 use super::link::{BroadcastLink, frame_socket};
@@ -13,26 +14,29 @@ use nix::sys::socket::SockProtocol;
 use replication_ledger::Prefix6;
 use std::collections::BTreeSet;
 use std::fs::{self, File};
+use std::io;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddrV4, SocketAddrV6, UdpSocket};
 use std::os::fd::OwnedFd;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 use std::time::{Duration, Instant};
 
-/// The network between this machine and the concentrator. It is reserved for measurements (RFC
-/// 2544), so hardly any machine uses it.
-const UPLINK_NETWORK: &str = "198.18.77.0/29";
-/// The addresses of the servers in this network.
+/// The addresses of the servers, in a network that is reserved for measurements (RFC 2544).
 pub(super) const SERVERS: [Ipv4Addr; 2] =
     [Ipv4Addr::new(198, 18, 77, 1), Ipv4Addr::new(198, 18, 77, 2)];
-/// The address of the concentrator in this network. It is also giaddr, so this machine needs no
+/// The address of the concentrator in this network. It is also giaddr, so the servers need no
 /// route.
 pub(super) const GIADDR: Ipv4Addr = Ipv4Addr::new(198, 18, 77, 3);
 /// The same addresses for IPv6, in its network for measurements (RFC 5180).
 const SERVERS6: [Ipv6Addr; 2] = [uplink6(1), uplink6(2)];
 const ADDRESS6: Ipv6Addr = uplink6(3);
-/// The interface of this machine to the concentrator.
-const UPLINK: &str = "lhdemo";
+/// The programs that build the network, with their packages.
+const TOOLS: [(&str, &str); 4] = [
+    ("ip", "iproute2 or iproute"),
+    ("unshare", "util-linux"),
+    ("nsenter", "util-linux"),
+    ("setpriv", "util-linux"),
+];
 /// The Ethernet address of the subscribers' interface, which is that of the second client.
 const HOST_HARDWARE: &str = "02:00:00:00:00:01";
 /// An address that no server assigns.
@@ -56,12 +60,20 @@ impl Namespace {
             .args(["--net", "cat"])
             .stdin(Stdio::piped())
             .stdout(Stdio::null())
+            .stderr(Stdio::piped())
             .spawn()
             .context("cannot run `unshare` (Debian: util-linux)")?;
-        let namespace = Namespace(holder);
+        let mut namespace = Namespace(holder);
         let own = fs::read_link("/proc/self/ns/net").context("cannot read /proc/self/ns/net")?;
         let began = Instant::now();
         while fs::read_link(namespace.path()).map_or(true, |other| other == own) {
+            if namespace.0.try_wait()?.is_some() {
+                let reason = namespace.0.stderr.take().map(io::read_to_string).transpose()?;
+                bail!(
+                    "cannot create a network namespace, which requires CAP_SYS_ADMIN ({})",
+                    reason.unwrap_or_default().trim()
+                );
+            }
             ensure!(
                 began.elapsed() < START_DEADLINE,
                 "the system does not permit network namespaces"
@@ -88,11 +100,17 @@ impl Namespace {
         output(command.args(line.split(' ')), line).map(drop)
     }
 
+    /// Moves the calling thread into the namespace.
+    fn enter(&self) -> Result<()> {
+        setns(File::open(self.path())?, CloneFlags::CLONE_NEWNET)
+            .context("cannot enter a network namespace")
+    }
+
     /// Runs `work` in the namespace. For example, a socket that is opened there belongs to the
     /// namespace for ever.
     fn inside<T: Send>(&self, work: impl FnOnce() -> Result<T> + Send) -> Result<T> {
         let enter_and_work = || {
-            setns(File::open(self.path())?, CloneFlags::CLONE_NEWNET)?;
+            self.enter()?;
             work()
         };
         // Only that thread enters the namespace.
@@ -115,18 +133,12 @@ impl Drop for Namespace {
     }
 }
 
-/// Fails if this machine uses the network, or a part of it, already.
-fn ensure_unused(network: &str) -> Result<()> {
-    for selector in ["match", "root"] {
-        let mut command = Command::new("ip");
-        command.args(["-4", "route", "show", "table", "all", selector, network]);
-        let routes = output(&mut command, "ip route show")?;
-        let routes = String::from_utf8_lossy(&routes.stdout);
-        let taken = routes.lines().find(|route| !route.starts_with("default"));
+fn ensure_tools_installed() -> Result<()> {
+    let path = std::env::var_os("PATH").unwrap_or_else(|| "/bin:/usr/bin".into());
+    for (program, package) in TOOLS {
         ensure!(
-            taken.is_none(),
-            "the demo needs the network {network}, but this machine has a conflicting route: {}",
-            taken.unwrap_or_default()
+            std::env::split_paths(&path).any(|directory| directory.join(program).is_file()),
+            "cannot find the program `{program}`; install the package {package}"
         );
     }
     Ok(())
@@ -146,6 +158,7 @@ fn output(command: &mut Command, line: &str) -> Result<Output> {
 pub(super) struct DemoConcentrator {
     // This field comes before the namespaces, so that the program ends first.
     relay: Option<Child>,
+    servers: Namespace,
     device: Namespace,
     subscribers: Namespace,
     program: PathBuf,
@@ -167,18 +180,20 @@ impl DemoConcentrator {
             std::env::current_exe().context("cannot determine the path of this program")?;
         let program = program.with_file_name("leasehold-relay");
         ensure!(program.exists(), "cannot find {}", program.display());
-        ensure_unused(UPLINK_NETWORK)?;
+        ensure_tools_installed()?;
+        let servers = Namespace::new()?;
         let (device, subscribers) = (Namespace::new()?, Namespace::new()?);
         let (middle, end) = (device.0.id(), subscribers.0.id());
+        servers
+            .run("ip link set lo up")
+            .context("cannot configure a network namespace, which requires CAP_NET_ADMIN")?;
         for line in [
-            format!("ip link add {UPLINK} type veth peer name up0 netns {middle}"),
-            format!("ip addr add {}/29 dev {UPLINK}", SERVERS[0]),
-            format!("ip addr add {}/29 dev {UPLINK}", SERVERS[1]),
-            format!("ip link set {UPLINK} up"),
+            &format!("ip link add eth0 type veth peer name up0 netns {middle}"),
+            &format!("ip addr add {}/29 dev eth0", SERVERS[0]),
+            &format!("ip addr add {}/29 dev eth0", SERVERS[1]),
+            "ip link set eth0 up",
         ] {
-            let mut words = line.split(' ');
-            let mut command = Command::new(words.next().unwrap_or_default());
-            output(command.args(words), &line)?;
+            servers.run(line)?;
         }
         for line in [
             &format!("ip link add sub0 type veth peer name eth0 netns {end}"),
@@ -198,10 +213,14 @@ impl DemoConcentrator {
         ] {
             subscribers.run(line)?;
         }
+        subscribers.inside(|| BroadcastLink::open("eth0")).context(
+            "cannot open the clients' sockets, which requires CAP_NET_RAW and CAP_NET_BIND_SERVICE",
+        )?;
         let directory = directory.join("concentrator");
         fs::create_dir(&directory)?;
         Ok(DemoConcentrator {
             relay: None,
+            servers,
             device,
             subscribers,
             program,
@@ -210,11 +229,16 @@ impl DemoConcentrator {
         })
     }
 
+    /// Moves the calling thread into the servers' namespace. The processes and threads that it
+    /// starts afterward are there too.
+    pub(super) fn enter_server_network(&self) -> Result<()> {
+        self.servers.enter()
+    }
+
     /// Adds IPv6 to the network, and returns the addresses for the servers.
     pub(super) fn add_ipv6(&self) -> Result<[Ipv6Addr; 2]> {
         for address in SERVERS6 {
-            let line = format!("ip addr add {address}/64 dev {UPLINK} nodad");
-            output(Command::new("ip").args(line.split(' ').skip(1)), &line)?;
+            self.servers.run(&format!("ip addr add {address}/64 dev eth0 nodad"))?;
         }
         self.device.run(&format!("ip addr add {ADDRESS6}/64 dev up0 nodad"))?;
         self.device.run(&format!("ip addr add {LINK_ADDRESS}/64 dev sub0 nodad"))?;
@@ -261,14 +285,35 @@ impl DemoConcentrator {
         let mut command = self.device.command();
         command.arg(&self.program).arg("run").arg(&file).stdin(Stdio::null()).stderr(log);
         self.relay = Some(command.spawn().context("cannot run `setpriv` (Debian: util-linux)")?);
+        self.await_ready().inspect_err(|_| self.stop())
+    }
+
+    fn await_ready(&mut self) -> Result<()> {
         let began = Instant::now();
         while let Err(error) = self.ask(&["status"]) {
-            let log = self.directory.join("log");
-            let log = || fs::read_to_string(&log).unwrap_or_default();
-            ensure!(began.elapsed() < START_DEADLINE, "{error:#}\n{}", log());
+            if let Some(relay) = &mut self.relay
+                && let Some(status) = relay.try_wait()?
+            {
+                let log = self.read_log()?;
+                let reason = log.lines().last().unwrap_or("its log is empty");
+                bail!("leasehold-relay failed to start ({status}): {reason}");
+            }
+            ensure!(began.elapsed() < START_DEADLINE, "{error:#}\n{}", self.read_log()?);
             std::thread::sleep(PACKET_INTERVAL);
         }
         Ok(())
+    }
+
+    fn read_log(&self) -> Result<String> {
+        fs::read_to_string(self.directory.join("log")).context("cannot read the relay agent's log")
+    }
+
+    /// Returns the reason if the kernel has refused the source guard. The relay agent then runs,
+    /// but filters nothing.
+    pub(super) fn guard_refusal(&self) -> Result<Option<String>> {
+        let log = self.read_log()?;
+        let details = log.lines().find_map(|line| line.split_once("event=\"guard_refused\""));
+        Ok(details.map(|(_, details)| details.trim().to_owned()))
     }
 
     /// Kills the program and deletes all its data in the kernel and on the disk.

@@ -1,6 +1,7 @@
 //! The members of the demonstration: processes of this program, on loopback with unprivileged
 //! ports.
 
+use super::loopback;
 use crate::client::{AdminClient, AdminTarget};
 use anyhow::{Context, Result, bail};
 use ops_api::health::{LIVEZ_PATH, READYZ_PATH};
@@ -51,11 +52,12 @@ impl Process {
         role: Role,
         dhcp: SocketAddrV4,
         dhcp6: Option<SocketAddrV6>,
+        admin_port: u16,
     ) -> Result<Process> {
         let home = directory.join(name);
         fs::create_dir_all(&home).with_context(|| format!("cannot create {}", home.display()))?;
-        let peer = SocketAddrV4::new(Ipv4Addr::LOCALHOST, free_tcp_port(0)?);
-        let admin = SocketAddrV4::new(Ipv4Addr::LOCALHOST, free_tcp_port(6779 + id as u16)?);
+        let peer = SocketAddrV4::new(Ipv4Addr::LOCALHOST, free_tcp_port()?);
+        let admin = SocketAddrV4::new(Ipv4Addr::LOCALHOST, admin_port);
         let config = home.join("member.toml");
         fs::write(&config, member_toml(id, name, role, dhcp, dhcp6, peer, admin))
             .with_context(|| format!("cannot write {}", config.display()))?;
@@ -169,16 +171,19 @@ impl Members {
         &mut self,
         servers: [Ipv4Addr; 2],
         servers6: Option<[SocketAddrV6; 2]>,
+        admin_ports: [u16; 3],
     ) -> Result<()> {
         // A concentrator uses the same port for all servers.
         let port = free_dhcp_port(servers.map(IpAddr::V4))?;
         let [first, second] = servers.map(|address| SocketAddrV4::new(address, port));
-        for (id, name, role, dhcp, dhcp6) in [
+        let members = [
             (1, "dhcp-a", Role::Server, first, servers6.map(|both| both[0])),
             (2, "dhcp-b", Role::Server, second, servers6.map(|both| both[1])),
             (3, "witness", Role::Witness, first, None),
-        ] {
-            self.processes.push(Process::start(&self.directory, id, name, role, dhcp, dhcp6)?);
+        ];
+        for ((id, name, role, dhcp, dhcp6), admin_port) in members.into_iter().zip(admin_ports) {
+            let process = Process::start(&self.directory, id, name, role, dhcp, dhcp6, admin_port)?;
+            self.processes.push(process);
         }
         Ok(())
     }
@@ -206,7 +211,7 @@ impl Drop for Members {
 /// Returns the sockets of the pair for DHCPv6: at these addresses, or else on loopback.
 ///
 /// # Errors
-/// This machine has no IPv6.
+/// This machine has no IPv6, or its firewall blocks it.
 pub(super) fn free_sockets6(addresses: Option<[Ipv6Addr; 2]>) -> Result<[SocketAddrV6; 2]> {
     if let Some(addresses) = addresses {
         let port = free_dhcp_port(addresses.map(IpAddr::V6))?;
@@ -218,14 +223,13 @@ pub(super) fn free_sockets6(addresses: Option<[Ipv6Addr; 2]>) -> Result<[SocketA
             .context("the loopback interface does not have the address ::1")
     };
     let (first, second) = (bind()?, bind()?);
+    loopback::check_udp(Ipv6Addr::LOCALHOST.into(), Ipv6Addr::LOCALHOST.into())?;
     Ok([first.local_addr()?, second.local_addr()?]
         .map(|it| SocketAddrV6::new(Ipv6Addr::LOCALHOST, it.port(), 0, 0)))
 }
 
-/// Returns this port if it is free, or else another free one.
-fn free_tcp_port(wanted: u16) -> Result<u16> {
-    let socket = TcpListener::bind((Ipv4Addr::LOCALHOST, wanted))
-        .or_else(|_| TcpListener::bind((Ipv4Addr::LOCALHOST, 0)))
+fn free_tcp_port() -> Result<u16> {
+    let socket = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))
         .context("cannot find a free port on the loopback interface")?;
     Ok(socket.local_addr().context("cannot determine the local address of a socket")?.port())
 }

@@ -6,10 +6,14 @@
 //! servers are not special: they run this program's `serve`, and are configured through the admin
 //! API. If the machine has IPv6, each client also gets an IPv6 address and a delegated prefix.
 //! Afterward, [`traffic`] keeps the servers busy until the demo stops.
+//!
+//! Each part that the machine cannot run is reported in a line that begins with `skipped`.
 
+mod admin_ports;
 mod clients;
 mod concentrator;
 mod link;
+mod loopback;
 mod members;
 mod message4;
 mod message6;
@@ -17,7 +21,8 @@ mod routers;
 mod traffic;
 
 use crate::client::{AdminClient, AdminTarget};
-use anyhow::{Context, Result, bail, ensure};
+use admin_ports::AdminPorts;
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use clients::{DemoClients, Round};
 use concentrator::DemoConcentrator;
 use members::{Members, Process};
@@ -117,24 +122,26 @@ pub(crate) fn run(plan: &Plan) -> Result<()> {
         say!("note        this is a debug build; use `make bench` to measure performance");
     }
     let mut members = Members::new()?;
-    let mut concentrator = match DemoConcentrator::new(members.directory()) {
-        Ok(concentrator) => Some(concentrator),
-        Err(error) => {
-            say!("skipped     the IP source guard demonstration: {error:#}");
-            None
-        }
+    let mut concentrator =
+        DemoConcentrator::new(members.directory()).inspect_err(skip_source_guard).ok();
+    let host_ports = match &concentrator {
+        Some(concentrator) => leave_host_network(concentrator)?,
+        None => Some(use_host_network()?),
     };
     let addresses = concentrator.as_ref().map_or(SERVERS, |_| concentrator::SERVERS);
     let addresses6 = concentrator.as_ref().map(DemoConcentrator::add_ipv6).transpose();
     let servers6 = addresses6.and_then(members::free_sockets6);
     let servers6 = servers6.inspect_err(|error| say!("skipped     IPv6: {error:#}")).ok();
-    members.start(addresses, servers6)?;
+    members.start(addresses, servers6, host_ports.unwrap_or(admin_ports::PREFERRED))?;
     form_cluster(&mut members, &stop)?;
     let servers: Vec<SocketAddrV4> = members.servers().map(|server| server.dhcp).collect();
-    let mut clients = match &mut concentrator {
+    // If the relay agent fails, its network must stay, because it has the servers' addresses.
+    let mut concentrator = concentrator.as_mut().and_then(|concentrator| {
+        concentrator.servers6.extend(servers6.iter().flatten());
+        concentrator.start(&servers).inspect_err(skip_source_guard).ok().map(|()| concentrator)
+    });
+    let mut clients = match &concentrator {
         Some(concentrator) => {
-            concentrator.servers6.extend(servers6.iter().flatten());
-            concentrator.start(&servers)?;
             say!(
                 "started     a relay agent with IP source guard between the clients and the \
                  servers"
@@ -148,7 +155,7 @@ pub(crate) fn run(plan: &Plan) -> Result<()> {
     report(&members, &round);
     ensure_served(&round, plan.clients)?;
     let routers = servers6.map(|servers| {
-        let link = concentrator.as_ref().map(DemoConcentrator::router_link).transpose()?;
+        let link = concentrator.as_deref().map(DemoConcentrator::router_link).transpose()?;
         serve_routers(DemoRouters::new(link, servers.to_vec(), plan.clients)?, &stop)
     });
     let routers = routers.transpose()?;
@@ -162,15 +169,53 @@ pub(crate) fn run(plan: &Plan) -> Result<()> {
         kill_leader(&mut members, &mut clients, plan, &stop)?;
         routers.map_or(Ok(()), |routers| renew_routers(routers, &stop))?;
     }
-    let mut traffic = start_traffic(&servers, servers6, plan)?;
-    show_where(&mut members, concentrator.as_ref(), plan);
+    let mut traffic = start_traffic(&servers, servers6, plan)
+        .inspect_err(|error| say!("skipped     continuous traffic: {error:#}"))
+        .ok();
+    if host_ports.is_some() {
+        show_where(&mut members, concentrator.as_deref());
+    }
+    show_time_limit(plan);
     let over = || plan.exit_after.is_some_and(|after| began.elapsed() >= after);
     while !stop.load(Ordering::Relaxed) && !over() {
-        traffic.tick(Instant::now())?;
+        if let Some(traffic) = &mut traffic {
+            traffic.tick(Instant::now())?;
+        }
         std::thread::sleep(traffic::TICK);
     }
     say!("stopping    all cluster members");
     Ok(())
+}
+
+fn skip_source_guard(error: &anyhow::Error) {
+    say!("skipped     the IP source guard demonstration: {error:#}");
+}
+
+/// Moves the demo into the servers' network namespace, where the host's firewall does not apply.
+/// Returns the admin ports, if the host can reach them.
+fn leave_host_network(concentrator: &DemoConcentrator) -> Result<Option<[u16; 3]>> {
+    let ports = loopback::check_tcp().and_then(|()| AdminPorts::bind());
+    concentrator.enter_server_network()?;
+    match ports {
+        Ok(ports) => {
+            let numbers = ports.numbers;
+            ports.forward().context("cannot forward the admin ports")?;
+            Ok(Some(numbers))
+        }
+        Err(error) => {
+            say!("skipped     access to the console and the API: {error:#}");
+            Ok(None)
+        }
+    }
+}
+
+/// Checks that the demo can run on the host's loopback interface. Returns free admin ports.
+fn use_host_network() -> Result<[u16; 3]> {
+    let check_server = |server: Ipv4Addr| loopback::check_udp(GIADDR.into(), server.into());
+    loopback::check_tcp()
+        .and_then(|()| SERVERS.into_iter().try_for_each(check_server))
+        .context("cannot run the demo")?;
+    Ok(AdminPorts::bind()?.numbers)
 }
 
 fn start_traffic(
@@ -183,6 +228,9 @@ fn start_traffic(
         say!("skipped     continuous DHCPv6 traffic: {error:#}");
     }
     say!("traffic     {}", traffic.summary());
+    if plan.kill_leader {
+        say!("            this is half the usual number, because one server is down");
+    }
     Ok(traffic)
 }
 
@@ -204,14 +252,19 @@ fn replace_concentrator(
     servers: &[SocketAddrV4],
 ) -> Result<()> {
     let Some(host) = clients.lease(HOST) else {
-        return Ok(()); // Fewer clients were wanted.
+        skip_source_guard(&anyhow!("it requires at least two clients"));
+        return Ok(());
     };
     ensure!(
         concentrator.passes(host)?,
         "traffic from {host} was blocked, even though the address is leased"
     );
-    say!("allowed     traffic from {host}, which has a lease");
     let (by_hand, passes) = concentrator.passes_by_hand()?;
+    if passes && let Some(reason) = concentrator.guard_refusal()? {
+        skip_source_guard(&anyhow!("the relay agent cannot use nftables ({reason})"));
+        return Ok(());
+    }
+    say!("allowed     traffic from {host}, which has a lease");
     ensure!(!passes, "traffic from {by_hand} was allowed, even though the address is not leased");
     say!("blocked     traffic from {by_hand}, a manually configured address that has no lease");
     let before = concentrator.ask(&["list", "--json"])?.lines().count();
@@ -258,8 +311,8 @@ fn indented(text: &str) -> String {
     text.lines().map(|line| format!("            {line}\n")).collect()
 }
 
-/// Prints the address of the console, example commands, and how long the demo runs.
-fn show_where(members: &mut Members, concentrator: Option<&DemoConcentrator>, plan: &Plan) {
+/// Prints the address of the console, and example commands.
+fn show_where(members: &mut Members, concentrator: Option<&DemoConcentrator>) {
     let alive: Vec<&Process> = members
         .processes
         .iter_mut()
@@ -281,6 +334,9 @@ fn show_where(members: &mut Members, concentrator: Option<&DemoConcentrator>, pl
         say!("console     http://{}/ of {}", process.admin, process.name);
         say!("            leasehold console --data {}", process.data().display());
     }
+}
+
+fn show_time_limit(plan: &Plan) {
     match plan.exit_after {
         Some(after) => {
             say!(

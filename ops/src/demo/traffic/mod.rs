@@ -6,6 +6,7 @@ mod relay;
 mod schedule;
 mod sites;
 
+use super::loopback;
 use anyhow::Result;
 use protocol::{Dhcp4, Dhcp6};
 use relay::RelayAgent;
@@ -48,6 +49,9 @@ impl Traffic {
         let links = SITES.iter().map(|site| {
             let site = if is_degraded { site.halved() } else { *site };
             let giaddr = site.giaddr();
+            for server in servers {
+                loopback::check_udp(giaddr.into(), (*server.ip()).into())?;
+            }
             let relay4 = RelayAgent::bind(Dhcp4 { giaddr }, giaddr.into(), servers, &site)?;
             Ok(Link {
                 site,
