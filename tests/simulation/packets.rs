@@ -13,7 +13,8 @@ use replication_ledger::{Command, LeaseKey, LedgerView};
 use replication_member::{Event, GatedOutcome, Observation, Proposer};
 use server_rules::{
     Answer, Arrival, DecisionContext, DropReason, Findings, HeldAck, HeldAcks, Intent, MemberFacts,
-    NetworkIndex, ParsedMessage, PendingReply, Repeated, answer, decide, encode_reply, repeat,
+    NetworkIndex, ParsedMessage, PendingReply, Repeated, Revocation, answer, decide, encode_reply,
+    repeat,
 };
 use server_wire::{Header, Message, MessageType, MessageWriter, Op, OptionCode};
 use std::cell::Cell;
@@ -28,7 +29,7 @@ const VSS: u8 = 151;
 #[derive(Default)]
 pub(crate) struct Packets {
     octets: HeldAcks,
-    held: Vec<(HeldAck, PendingReply)>,
+    held: Vec<(HeldAck, PendingReply, Option<Revocation>)>,
     pub(crate) replies: Replies,
 }
 
@@ -161,12 +162,24 @@ impl World {
         proof: Proof,
     ) {
         let (Some(packets), Some(held)) = (&self.packets, asker.held) else { return };
-        let ((ack, pending), mut octets) = (&packets.held[held], Vec::new());
+        let ((ack, pending, revocation), mut octets) = (&packets.held[held], Vec::new());
         self.nodes[me].offers.settle(pending.address);
-        if answer(pending, outcome, (&packets.octets, ack), &mut octets) == Answer::Ack {
-            let (address, lease_seconds) = lease_in(&octets, pending.address);
-            self.counts.encoded_acks += 1;
-            self.reply(me, asker.client, address, lease_seconds, asker.requested_at, proof);
+        match answer(pending, outcome, (&packets.octets, ack), &mut octets) {
+            Answer::Ack => {
+                let (address, lease_seconds) = lease_in(&octets, pending.address);
+                self.counts.encoded_acks += 1;
+                self.reply(me, asker.client, address, lease_seconds, asker.requested_at, proof);
+            }
+            Answer::Nak(_) => self.revoke(me, *revocation),
+            Answer::Drop(_) => {}
+        }
+    }
+
+    /// Proposes the revocation that follows a DHCPNAK.
+    fn revoke(&mut self, me: usize, revocation: Option<Revocation>) {
+        if let Some(revocation) = revocation {
+            let proposer = Proposer::Client(self.nodes[me].standing.number);
+            self.propose_as(me, proposer, vec![revocation.command()], Waiter::Nobody);
         }
     }
 
@@ -218,7 +231,7 @@ impl World {
             }
             Ok(Intent::Promise { command, ack, pending }) => {
                 let packets = self.packets.as_mut().expect("this run has packets");
-                packets.held.push((packets.octets.hold(&ack).0, pending));
+                packets.held.push((packets.octets.hold(&ack).0, pending, revocation));
                 Decided::Promise(command, packets.held.len() - 1)
             }
             Ok(Intent::Record(command)) => Decided::Record(command),
@@ -227,9 +240,8 @@ impl World {
             Err(decided) => decided,
         };
         self.nodes[me].offers = offers;
-        if let Some(revocation) = revocation {
-            let proposer = Proposer::Client(self.nodes[me].standing.number);
-            self.propose_as(me, proposer, vec![revocation.command()], Waiter::Nobody);
+        if matches!(decided, Decided::Reply(_)) {
+            self.revoke(me, revocation);
         }
         for pool in starved.iter() {
             self.late_events.push((me, Event::Observed(Observation::Starved(pool))));
