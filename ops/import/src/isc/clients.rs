@@ -258,7 +258,9 @@ impl Importer<'_> {
         let of_group = || last().find_map(|values| values.host_name.clone());
         let declared = || Some(host.name.clone()).filter(|name| is_declared && !name.is_empty());
         host.host_name = host.host_name.take().or_else(of_group).or_else(declared);
-        match (&host.host_name, last().find_map(|values| values.dns_name.as_ref())) {
+        let dns_name = last().find_map(|values| values.dns_name.as_ref());
+        self.check_host_records(host, dns_name.is_some());
+        match (&host.host_name, dns_name) {
             (None, Some(name)) => {
                 host.host_name = Some(name.clone());
                 parameters.options.insert(HOST_NAME, OptionSetting::NEVER);

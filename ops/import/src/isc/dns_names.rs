@@ -10,6 +10,7 @@ use super::parameter::client_rules;
 use super::scope::{Level, Step, Values};
 use super::statement::Statement;
 use crate::condition::{Condition, Field, Kind};
+use crate::hosts::Host;
 use crate::options::OptionData;
 use crate::parameters::Parameters;
 use crate::report::FileLine;
@@ -27,6 +28,11 @@ const NAME_WITH_DOTS: &str = "dhcpd appended `ddns-domainname` to this `ddns-hos
 const DOMAIN_NOT_IMPORTED: &str = "Without `ddns-domainname`, dhcpd used this option as the domain \
     of DNS names. That could not be imported, so these clients get DNS records in another domain, \
     or none. Set `name_suffix` in the `clients` section of their subnets.";
+const RESERVED_NAME_WINS: &str = "For this host and any others with a host name but no \
+    `ddns-hostname`, dhcpd registered the name that the client sent. Leasehold registers the \
+    reserved `hostname` instead. To let a client choose, remove its `hostname` in hosts.jsonl.";
+const STATIC_LEASES: &str = "Without `update-static-leases on`, dhcpd did not update DNS for this \
+    host or any other with a fixed address. Leasehold does, as for dynamic addresses.";
 
 /// Statements that matter only if DNS is updated, which is known after the last statement.
 #[derive(Default)]
@@ -35,6 +41,10 @@ pub(super) struct NameFindings {
     host_names: Vec<(FileLine, String, &'static str)>,
     /// Each `option domain-name` in the configuration of `dhcpd -6`.
     pub(super) domains6: Vec<FileLine>,
+    /// True if there is a global `update-static-leases`, which is reported by itself.
+    pub(super) sets_static_leases: bool,
+    /// The advice that has been given for a host. It is not repeated for the others.
+    host_advice: Vec<&'static str>,
 }
 
 impl Importer<'_> {
@@ -73,13 +83,29 @@ impl Importer<'_> {
         }
     }
 
+    /// Reports how the DNS records of a DHCPv4 host differ from those that dhcpd made.
+    pub(super) fn check_host_records(&mut self, host: &Host, has_dns_name: bool) {
+        let findings = &mut self.name_findings;
+        let differences = [
+            (host.host_name.is_some() && !has_dns_name, RESERVED_NAME_WINS),
+            (!host.addresses.is_empty() && !findings.sets_static_leases, STATIC_LEASES),
+        ];
+        for (differs, advice) in differences {
+            if differs && self.updates_dns.is_some() && !findings.host_advice.contains(&advice) {
+                findings.host_advice.push(advice);
+                self.report.changed(&host.place, &format!("host {}", host.name), advice);
+            }
+        }
+    }
+
     fn note_host_name(&mut self, statement: &Statement<'_>, advice: &'static str) {
         self.name_findings.host_names.push((statement.place.clone(), statement.shown(), advice));
     }
 
     /// Reports inexact names, and uses `option domain-name` where no `ddns-domainname` applies.
     pub(super) fn finish_dns_names(&mut self) {
-        let NameFindings { host_names, domains6 } = std::mem::take(&mut self.name_findings);
+        let host_names = std::mem::take(&mut self.name_findings.host_names);
+        let domains6 = std::mem::take(&mut self.name_findings.domains6);
         if self.updates_dns.is_none() {
             return;
         }

@@ -96,6 +96,10 @@ impl Importer<'_> {
             "always-broadcast" => {
                 client(scope, level, "always_broadcast", json!(flag(statement)?))?
             }
+            "update-static-leases" if level == Level::Global => {
+                self.name_findings.sets_static_leases = true;
+                self.without_key(statement);
+            }
             "update-conflict-detection" if flag(statement)? => self.as_usual(statement),
             "update-conflict-detection" if level == Level::Global => {
                 self.network.dns.take_over = Some("all");

@@ -48,6 +48,20 @@ fn host_name_that_would_change_is_reported() {
 }
 
 #[test]
+fn host_whose_records_would_differ_is_reported() {
+    let host = |body| format!("host h {{ hardware ethernet 2:0:0:0:0:1; {body} }}");
+    let reserved_name = "registers the reserved `hostname`";
+    check(&host("option host-name \"pc\";"), &[reserved_name]);
+    check(&format!("use-host-decl-names on; {}", host("")), &[reserved_name]);
+    check(&host("option host-name \"pc\"; ddns-hostname \"pc\";"), &[&format!("!{reserved_name}")]);
+    super::check(&host("option host-name \"pc\";"), &[&format!("!{reserved_name}")]);
+
+    let fixed = format!("{} {}", subnet(""), host("fixed-address 10.0.0.9;"));
+    check(&fixed, &["Without `update-static-leases on`"]);
+    check(&format!("update-static-leases on; {fixed}"), &["!Without `update-static-leases on`"]);
+}
+
+#[test]
 fn domain_name_option_is_the_default_suffix() {
     let option = "option domain-name \"a.example\";";
     let suffix = "name_suffix = \"a.example\"";
