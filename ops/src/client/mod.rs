@@ -163,7 +163,9 @@ impl AdminTarget {
                  run `leasehold cluster certificates --authority` on that member"
             ),
         })?;
-        let items = parse_pem(&text).filter_map(|item| match item {
+        let text = String::from_utf8_lossy(&text);
+        let text = ops_config::input::without_byte_order_mark(&text);
+        let items = parse_pem(text.as_bytes()).filter_map(|item| match item {
             Ok(PemItem::Certificate(certificate)) => Some(certificate),
             _ => None,
         });
@@ -528,6 +530,16 @@ mod tests {
         let path = directory.join(name);
         std::fs::write(&path, text).expect("a temporary file is writable");
         path
+    }
+
+    #[test]
+    fn a_ca_file_may_begin_with_a_byte_order_mark() -> Result<()> {
+        let folder = tempfile::tempdir()?;
+        let pem = rcgen::generate_simple_self_signed(["dhcp-a".to_owned()])?.cert.pem();
+        let ca = Some(write(folder.path(), "ca.pem", &format!("\u{feff}{pem}")));
+        let target = AdminTarget { ca, ..AdminTarget::local(folder.path()) };
+        assert_eq!(target.authorities("https://dhcp-a:6780")?.len(), 1);
+        Ok(())
     }
 
     /// Starts a server whose only answer is 7. Returns its address and its certificate.

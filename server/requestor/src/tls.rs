@@ -4,9 +4,14 @@ use super::error::RequestorError;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::{ClientConfig, RootCertStore};
+use std::fs::File;
+use std::io::Read;
 use std::net::IpAddr;
 use std::path::Path;
 use std::sync::Arc;
+
+/// Far more than a bundle of all public CAs.
+const PEM_LEN_MAX: u64 = 32 << 20;
 
 /// When TLS starts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -59,7 +64,7 @@ pub fn client_config(
         None => builder.with_no_client_auth(),
         Some((certificate, key)) => {
             let chain = certificates("--certificate", certificate)?;
-            let private = PrivateKeyDer::from_pem_file(key)
+            let private = PrivateKeyDer::from_pem_slice(&read_pem("--key", key)?)
                 .map_err(|error| unusable("--key", key, error.to_string()))?;
             builder
                 .with_client_auth_cert(chain, private)
@@ -73,8 +78,7 @@ fn certificates(
     flag: &'static str,
     path: &Path,
 ) -> Result<Vec<CertificateDer<'static>>, RequestorError> {
-    let read: Result<Vec<_>, _> =
-        CertificateDer::pem_file_iter(path).and_then(|certificates| certificates.collect());
+    let read: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&read_pem(flag, path)?).collect();
     let read = read.map_err(|error| unusable(flag, path, error.to_string()))?;
     match read.is_empty() {
         true => Err(unusable(flag, path, "no certificate found".to_owned())),
@@ -82,6 +86,32 @@ fn certificates(
     }
 }
 
+/// Reads a PEM file. The parser would miss a first line that follows a byte order mark.
+fn read_pem(flag: &'static str, path: &Path) -> Result<Vec<u8>, RequestorError> {
+    let mut text = Vec::new();
+    File::open(path)
+        .and_then(|file| file.take(PEM_LEN_MAX).read_to_end(&mut text))
+        .map_err(|error| unusable(flag, path, error.to_string()))?;
+    Ok(text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&text).to_vec())
+}
+
 fn unusable(flag: &'static str, path: &Path, reason: String) -> RequestorError {
     RequestorError::File { flag, path: path.to_owned(), reason }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pem_files_may_begin_with_a_byte_order_mark() {
+        let folder = tempfile::tempdir().unwrap();
+        let issued = rcgen::generate_simple_self_signed(["relay".to_owned()]).unwrap();
+        let certificate = folder.path().join("relay.pem");
+        let key = folder.path().join("relay.key");
+        std::fs::write(&certificate, format!("\u{feff}{}", issued.cert.pem())).unwrap();
+        std::fs::write(&key, format!("\u{feff}{}", issued.signing_key.serialize_pem())).unwrap();
+        let config = client_config(&certificate, Some((&certificate, &key))).unwrap();
+        assert!(config.client_auth_cert_resolver.has_certs());
+    }
 }

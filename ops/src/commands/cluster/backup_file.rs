@@ -103,9 +103,10 @@ impl BackupFile {
             return BackupFile::with_encryption(path, Encryption::None);
         }
         let unlock_with = |password: String| match salt {
-            Some(salt) => {
-                BackupFile::with_encryption(path, Encryption::Format6(PasswordKey::new(&password, salt)))
-            }
+            Some(salt) => BackupFile::with_encryption(
+                path,
+                Encryption::Format6(PasswordKey::new(&password, salt)),
+            ),
             None => BackupFile::with_encryption(path, Encryption::Age { password }),
         };
         let password = password()?;
