@@ -19,18 +19,18 @@ pub struct LogFilter {
 }
 
 impl LogFilter {
-    /// Interprets a level or a filter. Mistakes are left out. If no default level remains, it is
-    /// `warn` for a word like `warning`, and `info` otherwise.
+    /// Interprets a level or a filter. Mistakes are left out. A filter without a default level
+    /// gets `warn`, or `info` if a mistake other than a word like `warning` may have been the level.
     pub fn new(text: &str) -> LogFilter {
         let parts = text.split(',').map(str::trim).filter(|part| !part.is_empty());
         let (mut directives, mistakes): (Vec<&str>, Vec<&str>) =
             parts.partition(|part| is_directive(part));
         let mistake = mistakes.first().copied().or(directives.is_empty().then_some(text));
+        if !directives.iter().any(|part| is_level(part)) {
+            let is_warn = mistake.is_none_or(|word| word.to_ascii_lowercase().starts_with("warn"));
+            directives.insert(0, if is_warn { "warn" } else { "info" });
+        }
         let problem = mistake.map(|mistake| {
-            if !directives.iter().any(|part| is_level(part)) {
-                let means_warn = mistake.to_ascii_lowercase().starts_with("warn");
-                directives.insert(0, if means_warn { "warn" } else { "info" });
-            }
             format!(
                 "`{mistake}` is not a valid log level; use error, warn, info, debug or trace, or \
                  TARGET=LEVEL for one log target. Until this is corrected, the member uses `{}`",
@@ -58,10 +58,18 @@ mod tests {
 
     #[test]
     fn levels_and_filters_are_kept() {
-        for text in ["warn", "WARN", "off", "3", "info,openraft", "ops::api=debug", "info,h2=off"] {
+        for text in
+            ["warn", "WARN", "off", "3", "info,openraft", "off,ops::api=debug", "info,h2=off"]
+        {
             assert_eq!(LogFilter::new(text), LogFilter { directives: text.into(), problem: None });
         }
         assert_eq!(LogFilter::new(" warn, ops=debug,").directives, "warn,ops=debug");
+    }
+
+    #[test]
+    fn a_filter_for_one_target_hides_no_warning_of_the_others() {
+        let expected = LogFilter { directives: "warn,openraft=debug".into(), problem: None };
+        assert_eq!(LogFilter::new("openraft=debug"), expected);
     }
 
     #[test]

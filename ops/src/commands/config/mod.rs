@@ -18,8 +18,8 @@ use ops_api::config::{
 };
 use ops_config::LogFilter;
 use ops_daemon::config_source::ConfigSource;
-use ops_daemon::process::logging;
 use ops_daemon::error::chain;
+use ops_daemon::process::logging;
 use ops_daemon::tls::pem;
 use replication_ledger::{ConfigChange, Settings, Settings6, VpnAddress};
 use std::collections::BTreeSet;
@@ -233,7 +233,9 @@ fn warn_of_hidden_effect(api: &AdminClient, text: &str) -> bool {
 fn check_named_files(config: &ops_config::MemberConfig) -> Result<()> {
     let mut problems: Vec<String> =
         pem::problems(config).iter().map(|problem| chain(problem)).collect();
-    if let Some(problem) = logging::level_override().and_then(|level| LogFilter::new(&level).problem) {
+    if let Some(problem) =
+        logging::level_override().and_then(|level| LogFilter::new(&level).problem)
+    {
         problems.push(format!("${}: {problem}", logging::VARIABLE));
     }
     if let Some(path) = &config.admin.token_file {
