@@ -6,6 +6,7 @@
 use crate::error::chain;
 use crate::private_file;
 use crate::process::{events, targets};
+use std::error::Error;
 use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
@@ -31,7 +32,8 @@ impl StateFile {
         let cause = match fs::read(file.path()).map(|bytes| decode(&bytes)) {
             Ok(Ok(content)) => return (file, Some(content)),
             Err(error) if error.kind() == ErrorKind::NotFound => return (file, None),
-            Ok(Err(error)) => chain(&error),
+            // The version byte of these files is constant, so another one is damage too.
+            Ok(Err(_)) => "the file is truncated or corrupt".to_owned(),
             Err(error) => chain(&error),
         };
         let moved = file.quarantine();
@@ -66,7 +68,10 @@ impl StateFile {
 
     /// Moves the file into a new directory, and returns its new path.
     fn quarantine(&self) -> io::Result<PathBuf> {
-        let failed = |error: StorageError| io::Error::other(chain(&error));
+        let failed = |error: StorageError| {
+            let cause = error.source().map_or_else(|| error.to_string(), chain);
+            io::Error::other(format!("cannot move it to the directory `damaged`: {cause}"))
+        };
         let directory = Aside::new(&self.data_dir, self.name).map_err(failed)?;
         if let Err(error) = directory.take(|name| name == self.name) {
             // Otherwise, each attempt would leave another empty directory.

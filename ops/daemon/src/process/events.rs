@@ -234,7 +234,8 @@ pub const EVENTS: &[(&str, &str)] = &[
         "Cannot read the file named in the `file` field, so this member starts without its \
          records. Leases and clients are not affected. The file is kept: `moved_to` is its new \
          path, or `not_moved` explains why it is still in place. Check the disk and the file's \
-         permissions. To use the file again, stop the member and move the file back.",
+         permissions. To use the file again, stop the member, move the file back, and delete its \
+         empty directory. This discards the records that were made in the meantime.",
     ),
     (
         LOG_LEVEL_INVALID,
