@@ -231,7 +231,7 @@ fn damage(whole: &[u8]) {
     other_version[0] = 1;
     let refused = decode_batch(&other_version).map_err(|error| error.to_string());
     let said = "a batch of commands uses format version 1, but this release reads only versions 6 \
-                to 8: run the release that wrote the data, or a later one";
+                to 9: run the release that wrote the data, or a later one";
     assert_eq!(refused, Err(said.into()));
     for position in 0..whole.len() {
         for bit in 0..8 {

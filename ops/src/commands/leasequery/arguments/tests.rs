@@ -109,7 +109,7 @@ fn wrong_usage_is_refused_with_what_to_do() {
     check("--active --udp", "--active requires TCP; omit --udp");
     check(
         "--all --tls --ca /nowhere/ca",
-        "--ca: cannot use /nowhere/ca: I/O error: No such file or directory (os error 2)",
+        "--ca: cannot use /nowhere/ca: No such file or directory (os error 2)",
     );
 }
 
