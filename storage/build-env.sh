@@ -12,9 +12,9 @@ PINNED_RUST=$MINIMUM_RUST
 PRIVATE_RUST=$LEASEHOLD_CACHE/rust/$PINNED_RUST
 # Peak memory of rustc or the linker for the largest crates of the dev profile.
 KIB_PER_CARGO_JOB=$((1536 * 1024))
-# Peak memory of the tests and their servers, for each core that `make test` uses.
+# Peak memory of the tests and their servers, for each core that `make test` uses, with a margin.
 # shellcheck disable=SC2034 # The Makefile uses it.
-KIB_PER_TEST_CORE=$((1536 * 1024))
+KIB_PER_TEST_CORE=$((768 * 1024))
 
 # Asks rustc, because `cargo` may be storage/bin/cargo, which compiles RocksDB first.
 rust_is_usable() {
