@@ -192,6 +192,15 @@ start_client client2 networkd 12 10.16.0.1
 check "networkd behind the relay agent gets an address" within 20 events client2 bound
 check "networkd behind the relay agent renews" at_most "$LEASE" events client2 'renew|rebind'
 
+# dhclient saves its lease at most every 15 s, so with short leases the saved one may have expired.
+# It would then start with a DHCPDISCOVER.
+has_saved_fresh_lease() { # PLACE
+  local expiry
+  expiry=$(awk '$1 == "expire" { time = $3 " " $4 } END { print time }' "$WORK/$1.lasting/leases")
+  [ -n "$expiry" ] && [ "$(date -ud "${expiry%;}" +%s)" -ge $((EPOCHSECONDS + LEASE / 2)) ]
+}
+check "dhclient saves its lease" within $((LEASE * 2)) has_saved_fresh_lease direct2
+
 # Only the clients remember; they ask whether it is still theirs.
 reboot() { # PLACE CLIENT
   case $2 in
