@@ -120,7 +120,7 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
     Mutation {
         name: "StandstillLosesOrder",
         breaks: "AV-T2: all transactions during a standstill of the log get the same time",
-        file: "replication/ledger/src/leases/holding.rs",
+        file: "replication/ledger/src/types/wall_clock.rs",
         text: "* spread / (spread + still)",
         by: "* spread / (spread + still.min(0))",
         noticed: Noticed::Test(&["--package", "replication-ledger", "keep_their_order"]),

@@ -2,14 +2,16 @@
 //! refuse writes, or be set back to an older copy.
 
 use replication_ledger::{JournalRecord, KeyRange, Session};
-use replication_member::{ReplacedReason, StoredAuthority, StoredClock};
+use replication_member::{ReplacedReason, StoredAuthority, StoredClock, StoredKnowledge};
 use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
 
 /// The contents of a disk besides the log.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Contents {
     pub(crate) session: Session,
     pub(crate) clocks: Option<(Option<StoredAuthority>, StoredClock)>,
+    pub(crate) knowledge: Arc<StoredKnowledge>,
     pub(crate) replaced: Option<ReplacedReason>,
     pub(crate) marks: Vec<KeyRange>,
     pub(crate) journal: BTreeMap<u64, JournalRecord>,
@@ -21,7 +23,7 @@ pub(crate) struct Contents {
 #[derive(Clone, Debug)]
 pub(crate) enum Write {
     Session(Session),
-    Clocks(Option<StoredAuthority>, StoredClock),
+    Clocks(Option<StoredAuthority>, StoredClock, Arc<StoredKnowledge>),
     Replaced(ReplacedReason),
     NoMarks,
     Journal {
@@ -77,7 +79,9 @@ impl Contents {
     pub(crate) fn change(&mut self, write: Write) {
         match write {
             Write::Session(session) => self.session = session,
-            Write::Clocks(authority, clock) => self.clocks = Some((authority, clock)),
+            Write::Clocks(authority, clock, knowledge) => {
+                (self.clocks, self.knowledge) = (Some((authority, clock)), knowledge);
+            }
             Write::Replaced(reason) => self.replaced = Some(reason),
             Write::NoMarks => self.marks.clear(),
             Write::Journal { record, replaces } => {

@@ -105,7 +105,8 @@ impl World {
             }
             Action::StoreSession(session) => node.disk.write(Write::Session(session), now),
             Action::StoreClocks(authority, clock) => {
-                node.disk.write(Write::Clocks(authority, clock), now);
+                let knowledge = node.member.knowledge_to_store();
+                node.disk.write(Write::Clocks(authority, clock, knowledge), now);
             }
             Action::StoreReplaced(reason) => {
                 trace!(self, "member {me} is replaced: {reason:?}");

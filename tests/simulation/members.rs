@@ -386,6 +386,7 @@ fn start_member(
         session: disk.durable.session,
         authority,
         clock,
+        knowledge: disk.durable.knowledge.as_ref().clone(),
         log_end: log_end as u64,
         assertion,
         replaced: disk.durable.replaced,

@@ -235,7 +235,8 @@ impl World {
         let mut newest: Option<((bool, i64), replication_ledger::Binding)> = None;
         for me in self.awake() {
             let Some(shown) = self.shown(me, number) else { continue };
-            let age = self.nodes[me].promise_time(self.now).lease.millis_since(shown.cltt);
+            let age =
+                self.nodes[me].promise_time(self.now).lease.millis_since(shown.cltt.log_time());
             // A restart may have taken the promise from its maker. It then ranks like the others.
             let is_maker = me == promise.promised_by
                 && device(&shown.client, &shown.hardware) == promise.client;

@@ -3,7 +3,7 @@
 use crate::leases::LeaseState;
 use crate::text::hex;
 use ops_config::vpn_of_number;
-use replication_ledger::{Globals, Timestamp};
+use replication_ledger::{Globals, PastTime, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::net::Ipv4Addr;
 use utoipa::ToSchema;
@@ -80,7 +80,7 @@ impl Conflict {
         Conflict {
             ip: conflict.address.ip,
             vpn: vpn_of_number(globals, conflict.address.vpn),
-            found: globals.log_time.to_wall(conflict.at).seconds(),
+            found: globals.wall_clock.time_of(PastTime::at(conflict.at)).seconds(),
             log_index: conflict.index,
             member: conflict.member.0,
             session: conflict.session.0,
@@ -88,7 +88,7 @@ impl Conflict {
             client_id: conflict.client.identifier().map(hex),
             mac: conflict.hardware.to_string(),
             expires: end_of(globals, conflict.until),
-            cltt: globals.log_time.to_wall(conflict.cltt).seconds(),
+            cltt: globals.wall_clock.time_of(conflict.cltt).seconds(),
             standing: conflict
                 .committed
                 .as_ref()
@@ -113,5 +113,5 @@ impl CommittedBinding {
 }
 
 fn end_of(globals: &Globals, until: Timestamp) -> Option<u64> {
-    (until != Timestamp::NEVER).then(|| globals.log_time.to_wall(until).seconds())
+    (until != Timestamp::NEVER).then(|| globals.wall_clock.deadline(until).seconds())
 }

@@ -7,7 +7,7 @@ use crate::waits::Wait;
 use ops_config::value::{self, client_text, readable_text};
 use ops_config::vpn_of_number;
 use replication_ledger::{
-    Binding, BindingState, ClientKey, HardwareAddress, LedgerView, Octets, Timestamp,
+    Binding, BindingState, BindingTimes, ClientKey, HardwareAddress, LedgerView, Octets, Timestamp,
 };
 use serde::{Deserialize, Serialize};
 use std::net::Ipv4Addr;
@@ -112,11 +112,12 @@ impl Lease {
         let sub_option = |code| binding.relay_sub_option(code).and_then(relay_identifier);
         let mortal = binding.until != Timestamp::NEVER;
         // [AV-T4] The ledger has log time, and callers expect the time of day.
-        let shown = |moment| globals.log_time.to_wall(moment).seconds();
+        let (times, granted) = (BindingTimes::of(binding, view), binding.cltt.log_time());
+        let shown = |deadline| times.deadline(deadline).seconds();
         let expires = match binding.state {
             BindingState::Active => {
-                let seconds = binding.until.lease_seconds_left(binding.cltt);
-                shown(binding.cltt.plus_seconds(seconds))
+                let seconds = binding.until.lease_seconds_left(granted);
+                shown(granted.plus_seconds(seconds))
             }
             _ => shown(binding.until),
         };
@@ -133,8 +134,8 @@ impl Lease {
             hostname: client_text(binding.details.host_name()),
             hostname_text: readable_text(binding.details.host_name()),
             expires: mortal.then_some(expires),
-            starts: shown(binding.state_since),
-            cltt: shown(binding.cltt),
+            starts: times.past(binding.state_began()).seconds(),
+            cltt: times.past(binding.cltt).seconds(),
             remaining: (mortal || remaining == 0).then_some(remaining),
             giaddr: Some(binding.giaddr).filter(|giaddr| !giaddr.is_unspecified()),
             relay_agent_information: Some(binding.details.relay_agent_information())

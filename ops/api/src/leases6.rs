@@ -7,8 +7,8 @@ use crate::waits::Wait;
 use ops_config::value::{client_text, readable_text};
 use ops_config::vpn_of_number;
 use replication_ledger::{
-    Binding, BindingState, Conflict, Details6, Globals, HardwareAddress, Holding, LedgerView,
-    Prefix6, REPLY_SECONDS, Subnet6, Timestamp,
+    Binding, BindingState, BindingTimes, Conflict, Details6, Globals, HardwareAddress, Holding,
+    LedgerView, PastTime, Prefix6, REPLY_SECONDS, Subnet6, Timestamp,
 };
 use serde::{Deserialize, Serialize};
 use std::net::Ipv6Addr;
@@ -171,13 +171,14 @@ impl Lease6 {
     ) -> Option<Lease6> {
         let (details, globals) = (binding.ipv6()?, view.globals());
         // [AV-T4] The ledger has log time, and callers expect the time of day.
-        let shown = |moment| globals.log_time.to_wall(moment).seconds();
+        let (times, granted) = (BindingTimes::of(binding, view), binding.cltt.log_time());
+        let shown = |deadline| times.deadline(deadline).seconds();
         let expires = match binding.state {
             BindingState::Active => {
-                let promised = binding.until.lease_seconds_left(binding.cltt);
+                let promised = binding.until.lease_seconds_left(granted);
                 // An imported lease has the margin for clock drift only since its import.
                 let told = promised.saturating_sub(REPLY_SECONDS).max(details.valid_seconds);
-                shown(binding.cltt.plus_seconds(told).min(binding.until))
+                shown(granted.plus_seconds(told).min(binding.until))
             }
             _ => shown(binding.until),
         };
@@ -186,10 +187,9 @@ impl Lease6 {
             assignment: Assignment6::new(details, &binding.hardware, globals),
             state: binding.state.into(),
             expires,
-            preferred_until: expires
-                .min(shown(binding.cltt.plus_seconds(details.preferred_seconds))),
-            starts: shown(binding.state_since),
-            cltt: shown(binding.cltt),
+            preferred_until: expires.min(shown(granted.plus_seconds(details.preferred_seconds))),
+            starts: times.past(binding.state_began()).seconds(),
+            cltt: times.past(binding.cltt).seconds(),
             remaining: if binding.is_held() { expires.saturating_sub(now.seconds()) } else { 0 },
             relay_path: (!details.path().is_empty()).then(|| hex(&details.path().to_path())),
             accepts_reconfigure: details.accepts_reconfigure,
@@ -320,14 +320,14 @@ pub struct CommittedBinding6 {
 impl Conflict6 {
     /// Converts a conflict of the ledger, unless it is one of IPv4.
     pub fn from_ledger(conflict: &Conflict, globals: &Globals) -> Option<Conflict6> {
-        let shown = |moment| globals.log_time.to_wall(moment).seconds();
+        let shown = |moment| globals.wall_clock.deadline(moment).seconds();
         Some(Conflict6 {
             assignment: Assignment6::new(conflict.ipv6.as_ref()?, &conflict.hardware, globals),
-            found: shown(conflict.at),
+            found: globals.wall_clock.time_of(PastTime::at(conflict.at)).seconds(),
             log_index: conflict.index,
             member: conflict.member.0,
             expires: shown(conflict.until),
-            cltt: shown(conflict.cltt),
+            cltt: globals.wall_clock.time_of(conflict.cltt).seconds(),
             standing: conflict.committed.as_ref().map(|binding| CommittedBinding6 {
                 mac: known_mac(&binding.hardware),
                 state: binding.state.into(),

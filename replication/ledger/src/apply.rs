@@ -415,7 +415,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             }
             binding.end_index = index;
             binding.changed_index = index;
-            binding.cltt = now;
+            binding.cltt = crate::PastTime::at(now);
             binding.until = match quarantine_seconds {
                 Some(seconds) => now.plus_seconds(seconds).max(in_use_until.unwrap_or(now)),
                 None => now,

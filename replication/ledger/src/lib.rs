@@ -68,7 +68,7 @@ pub use leases::dns_names::{
     NamedAddress6, RequestedNames,
 };
 pub use leases::held_since::HeldSince;
-pub use leases::holding::{Holding, WallClock};
+pub use leases::holding::Holding;
 pub use leases::layout::{KeyUse, Layout};
 pub use leases::limited_classes::{ClassNumber, LimitedClasses};
 pub use leases::line::{Line, LineCounts};
@@ -129,9 +129,12 @@ pub use types::client6::{IaType, Identity6};
 pub use types::identity::{ClientKey, HardwareAddress, MemberId, Session};
 pub use types::log_time::{LogTime, Timestamp};
 pub use types::octets::Octets;
+pub use types::past_time::PastTime;
 pub use types::prefix6::{Prefix6, Range6};
+pub use types::present::{BindingTimes, Present};
 pub use types::relay_path::{PathHop, PathView, RelayPath};
 pub use types::stable_hash::stable_hash_64;
 pub use types::version::Version;
 pub use types::vpn::{KeyRange, LeaseKey, Vpn, VpnAddress, VpnNumber, VpnRange};
+pub use types::wall_clock::WallClock;
 pub use view::{LedgerTable, LedgerView};

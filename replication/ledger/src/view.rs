@@ -28,6 +28,12 @@ pub trait LedgerView {
     /// The record of an address, if it was ever given out.
     fn binding(&self, address: LeaseKey) -> Option<&Binding>;
 
+    /// For a binding from this member's journal: wall time minus log time at its last transaction,
+    /// in milliseconds. The log does not know the outages of an isolated member.
+    fn journal_offset_millis(&self, _binding: &Binding) -> Option<i64> {
+        None
+    }
+
     /// All records of this client, the held ones first.
     fn bindings_of_client<'a>(
         &'a self,

@@ -4,7 +4,7 @@ use crate::event::ReplacedReason;
 use crate::journal::PromiseTime;
 use replication_ledger::{
     Binding, BindingState, Globals, JournalKind, JournalRecord, LeaseKey, LedgerView, MemberId,
-    RequestedNames, Reserved, Session,
+    PastTime, RequestedNames, Reserved, Session,
 };
 
 /// The state of the newer epoch, as far as the member that hands over needs it.
@@ -109,6 +109,11 @@ fn record_of(
 ) -> JournalRecord {
     let reservation = Reserved::of(all, binding.address);
     let is_revoked = binding.state == BindingState::Reset;
+    // [AV-T2] The outages of this log are part of the age.
+    let running_of = |time: PastTime| {
+        let outage_millis = all.globals().wall_clock.outage_millis_since(time);
+        now.running_of(time.log_time().plus_millis(-outage_millis))
+    };
     JournalRecord {
         member,
         session,
@@ -118,8 +123,8 @@ fn record_of(
         client: binding.client.clone(),
         hardware: binding.hardware,
         until: now.running_of(binding.until),
-        cltt: now.running_of(binding.cltt),
-        since: now.running_of(if is_revoked { binding.cltt } else { binding.state_since }),
+        cltt: running_of(binding.cltt),
+        since: running_of(if is_revoked { binding.cltt } else { binding.state_since }),
         // [AV-T2] The lease has also run while this machine was off since its last contact.
         off_millis: now.contact_off_millis,
         base_index: binding.changed_index,
@@ -180,6 +185,7 @@ mod tests {
         let now = PromiseTime {
             boot: BootTime(0),
             lease: Timestamp(0),
+            wall: Timestamp(0),
             running: RunningTime(0),
             off_millis: 0,
             contact_off_millis: 0,

@@ -162,7 +162,7 @@ impl Isolated {
             since: match (before, binding) {
                 (Some(before), _) => before.since,
                 (None, Some(known)) if known.state == BindingState::Active => {
-                    now.running_of(known.state_since)
+                    now.running_of(known.state_since.log_time())
                 }
                 _ => now.running,
             },
@@ -285,7 +285,7 @@ impl Isolated {
         let end = now.lease.plus_seconds(quarantine_seconds.unwrap_or(0));
         Ok(JournalRecord {
             until: now.running_of(end),
-            since: now.running_of(binding.state_since),
+            since: now.running_of(binding.state_since.log_time()),
             ..self.record_of(applied, journal, &bind, kind, now)
         })
     }

@@ -25,8 +25,8 @@ use index::{AddressIndex, ShardedMap};
 use replication_ledger::{
     Binding, BindingState, Claim, ClassNumber, ClientKey, Command, FirstTransaction,
     HardwareAddress, HeldSince, JournalKind, JournalRecord, KeyRange, LeaseKey, LedgerView, Line,
-    LineCounts, MemberId, Merge, Ownership, OwnershipMap, Prefix6, RecentEnds, RunningTime,
-    Timestamp, VpnNumber, merged_sequence,
+    LineCounts, MemberId, Merge, Ownership, OwnershipMap, PastTime, Prefix6, RecentEnds,
+    RunningTime, Timestamp, VpnNumber, merged_sequence,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -46,6 +46,8 @@ pub struct PromiseTime {
     pub boot: BootTime,
     /// The lease clock.
     pub lease: Timestamp,
+    /// The cluster's wall time.
+    pub wall: Timestamp,
     /// The running time: for how long this machine has run, over all its boots.
     pub running: RunningTime,
     /// For how many milliseconds this machine has been off.
@@ -61,6 +63,17 @@ impl PromiseTime {
             RunningTime::NEVER => Timestamp::NEVER,
             moment => self.lease.plus_millis(moment.millis_since(self.running)),
         }
+    }
+
+    /// Returns the cluster's wall time at the last transaction of a record.
+    // [AV-T4] The time counts for which the machine has run since, and for which it was off.
+    fn wall_of(&self, record: &JournalRecord) -> Timestamp {
+        // A new record may have the smaller time off of an earlier promise.
+        let off = match record.cltt == self.running {
+            true => 0,
+            false => self.off_millis.saturating_sub(record.off_millis),
+        };
+        self.wall.plus_millis(record.cltt.millis_since(self.running).saturating_sub_unsigned(off))
     }
 
     /// Converts a moment of the lease clock into one of the running time.
@@ -109,6 +122,8 @@ pub(crate) struct Kept {
     pub(crate) since: RunningTime,
     pub(crate) off_millis: u64,
     first: Option<FirstTransaction>,
+    /// Wall time minus log time at the last transaction.
+    offset_millis: i64,
     /// The number of older records of the address that stay on the disk.
     former_holdings: u8,
 }
@@ -244,8 +259,13 @@ impl Journal {
         let stays = former_holdings < FORMER_HOLDINGS_MAX
             && before.as_ref().is_some_and(|before| !before.is_continued_by(record));
         let before = before.filter(|_| !stays);
+        // [AV-I6] The record is newer than the binding that it replaces, whatever the clocks show.
+        let clock = &applied.globals().wall_clock;
+        let replaced = committed.map_or(Timestamp(0), |known| clock.time_of(known.cltt.next()));
+        let offset_millis = now.wall_of(record).max(replaced).millis_since(binding.cltt.log_time());
         let kept = Kept {
             binding,
+            offset_millis,
             sequence: record.sequence,
             base_index: record.base_index,
             until: record.until,
@@ -310,6 +330,14 @@ impl Journal {
         let counts = kept.sequence > merged_sequence(applied.globals(), me)
             && applied.binding(address).is_none_or(is_newer);
         counts.then_some(&kept.binding)
+    }
+
+    /// See [`LedgerView::journal_offset_millis`]. `binding` may be a copy.
+    pub(crate) fn offset_millis(&self, binding: &Binding) -> Option<i64> {
+        let kept = self.records.get(&binding.address)?;
+        let is_same = (kept.binding.cltt, kept.binding.changed_index)
+            == (binding.cltt, binding.changed_index);
+        is_same.then_some(kept.offset_millis)
     }
 
     fn newest<'a>(
@@ -401,7 +429,7 @@ fn bound_by(known: Option<&Binding>, record: &JournalRecord, now: PromiseTime) -
         JournalKind::Release => (BindingState::Released, until),
         JournalKind::Decline => (BindingState::Declined, until),
     };
-    let cltt = now.lease_of(record.cltt);
+    let cltt = PastTime::at(now.lease_of(record.cltt));
     let first = record.first.map_or(record.since, |first| first.at);
     Binding {
         address: record.address,
@@ -409,7 +437,8 @@ fn bound_by(known: Option<&Binding>, record: &JournalRecord, now: PromiseTime) -
         client: record.client.clone(),
         hardware: record.hardware,
         state_since: match state {
-            BindingState::Active => now.lease_of(record.since),
+            BindingState::Active => continues
+                .map_or(PastTime::at(now.lease_of(record.since)), |known| known.state_since),
             _ => cltt,
         },
         held_since: continues
@@ -420,8 +449,11 @@ fn bound_by(known: Option<&Binding>, record: &JournalRecord, now: PromiseTime) -
             .map_or(HeldSince::at(now.lease_of(first)), |known| known.held_since),
         until,
         // [AV-I6] The CLTT is later than that of the binding before, even if a clock went back.
-        // Requestors believe the reply with the latest CLTT.
-        cltt: known.map_or(cltt, |known| cltt.max(known.cltt.plus_millis(1))),
+        // Requestors believe the reply with the latest CLTT. After a restart, the binding may be one
+        // that was committed after the record.
+        cltt: known
+            .filter(|known| known.changed_index <= record.base_index)
+            .map_or(cltt, |known| cltt.max(known.cltt.next())),
         end_index: known.map_or(0, |known| known.end_index),
         changed_index: known.map_or(0, |known| known.changed_index),
         promised_by: record.member,

@@ -19,6 +19,7 @@ use crate::authority::{Authority, BootTime, SendTime, StoredAuthority};
 use crate::drain::{DrainProgress, Drains};
 use crate::event::{Action, Event, LogEvent, Observation, ReplacedReason, Ticket};
 use crate::facts::Facts;
+use crate::knowledge_tracker::{KnowledgeTracker, StoredKnowledge, Turn};
 use crate::leading::{Leading, best_heir};
 use crate::lease_clock::{LeaseClock, StoredClock};
 use crate::limits;
@@ -32,9 +33,11 @@ use crate::report::{Peers, Report};
 use crate::standing::Standing;
 use crate::state_check::StateCheck;
 use replication_ledger::{
-    Globals, LedgerView, LogTime, MemberId, Outcome, PartnerDown, Role, Session, Timestamp, Version,
+    Globals, LedgerView, LogTime, MemberId, Outcome, PartnerDown, Role, Session, Timestamp,
+    Version, merged_sequence,
 };
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 mod duties;
 mod phases;
@@ -60,6 +63,8 @@ pub struct Start {
     pub authority: Option<StoredAuthority>,
     /// The clocks that were stored last.
     pub clock: Option<StoredClock>,
+    /// What was stored with the clocks for leasequery replies.
+    pub knowledge: StoredKnowledge,
     /// Index of the last entry in the log.
     pub log_end: u64,
     /// The first command of a new epoch, if this member has to start one.
@@ -104,6 +109,7 @@ pub struct Member {
     goes_on_alone: bool,
     needs: OwnNeeds,
     clock: LeaseClock,
+    knowledge: KnowledgeTracker,
     quorum: Quorum,
     peers: Peers,
     leading: Option<Leading>,
@@ -152,6 +158,7 @@ impl Member {
     /// Creates a member whose process has just started.
     pub fn start(start: Start) -> Member {
         let Start { me, role, boot_id, run, boot, wall, .. } = start;
+        let followed = start.clock.map_or(0, |clock| clock.followed);
         Member {
             me,
             role,
@@ -174,6 +181,7 @@ impl Member {
             goes_on_alone: false,
             needs: OwnNeeds::default(),
             clock: LeaseClock::start(boot_id, boot, wall, start.clock, start.log_end),
+            knowledge: KnowledgeTracker::start(start.knowledge, boot_id, followed),
             quorum: Quorum::new(boot),
             peers: Peers::default(),
             leading: None,
@@ -232,6 +240,14 @@ impl Member {
         self.watch_transfers(facts, globals);
         self.ask_raft(facts, globals, &mut actions);
         self.forget_journal(facts, globals, &mut actions);
+        self.knowledge.follow(&Turn {
+            boot: facts.boot,
+            own_wall: facts.wall,
+            lease: self.clock.lease(facts.boot, globals.log_time),
+            is_serving: self.phase == Phase::Serving,
+            repair: self.repair,
+            globals,
+        });
         self.store_clocks(facts, globals, &mut actions);
         let news = self.alarms.update(&self.peers, facts, globals);
         actions.extend(news.into_iter().map(Action::Log));
@@ -476,7 +492,19 @@ impl Member {
             holds_until: self.holds_until(facts),
             serving_peers: self.peers.serving(facts.boot).collect(),
             published: (facts.boot, facts.wall),
+            cluster_clock: self
+                .knowledge
+                .clock(globals, self.clock.lease(self.started_at, globals.log_time)),
+            tracker: self.knowledge.clone(),
+            is_interrupted: self.authority.is_interrupted(),
+            has_journal: merged_sequence(globals, self.me) < facts.disk.journal_last,
+            version: globals.version,
         }
+    }
+
+    /// The value to store with the clocks, for [`Start::knowledge`].
+    pub fn knowledge_to_store(&self) -> Arc<StoredKnowledge> {
+        Arc::clone(self.knowledge.stored())
     }
 
     /// The phase.

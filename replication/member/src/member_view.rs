@@ -92,6 +92,10 @@ impl<V: LedgerView> LedgerView for MemberView<'_, V> {
         ask!(self, binding(address))
     }
 
+    fn journal_offset_millis(&self, binding: &Binding) -> Option<i64> {
+        ask!(self, journal_offset_millis(binding))
+    }
+
     fn bindings_of_client<'a>(
         &'a self,
         client: &'a ClientKey,

@@ -135,8 +135,11 @@ mod tests {
     fn the_later_transaction_counts() {
         let table = committed();
         let cltt = contract::sample().cltt;
-        let newer = Binding { cltt: cltt.plus_millis(1), ..record(3, 6) };
-        let older = Binding { cltt: cltt.plus_millis(-1), ..record(5, 6) };
+        let newer = Binding { cltt: cltt.next(), ..record(3, 6) };
+        let older = Binding {
+            cltt: replication_ledger::PastTime::at(cltt.log_time().plus_millis(-1)),
+            ..record(5, 6)
+        };
         let past = PastWithJournal::new(table.past(), vec![record(20, 5), newer.clone(), older]);
         assert_eq!(past.binding(ip(3)), Ok(Some(newer)));
         assert_eq!(past.binding(ip(5)), Ok(table.binding(ip(5)).cloned()));

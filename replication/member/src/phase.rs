@@ -18,7 +18,7 @@
 //! (1) Before the first contact with a quorum it is "starting", and without a vote "not a voter".
 //!
 //! Every phase above `Failed` also ends with a slow or failed disk, when the member is replaced, or
-//! when its state differs. Leasequeries are answered in every phase, unless the ledger is incomplete.
+//! when its state differs. `knowledge.rs` says what leasequeries get in each phase.
 //!
 //! A request to return may be committed long after it was sent. So its session is never used again:
 //! `Asking` and `Serving` are left through `Renewing`.

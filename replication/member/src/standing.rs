@@ -2,11 +2,15 @@
 //! a lock.
 
 use crate::authority::{BootTime, PAUSE_MAX_MILLIS, PromiseLimit};
+use crate::cluster_clock::ClusterClock;
 use crate::journal::PromiseTime;
+use crate::knowledge::{Currency, Knowledge};
+use crate::knowledge_tracker::KnowledgeTracker;
+use crate::late_changes::LateChanges;
 use crate::lease_clock::LeaseClock;
 use crate::mode::{Mode, SilentReason};
 use crate::phase::Phase;
-use replication_ledger::{LogTime, MemberId, Session, Timestamp};
+use replication_ledger::{LogTime, MemberId, PastTime, Present, Session, Timestamp, Version};
 
 /// A member's phase, and what it may promise until the next standing is published.
 #[derive(Clone, Debug)]
@@ -39,6 +43,14 @@ pub struct Standing {
     pub serving_peers: Vec<MemberId>,
     /// The boot clock and the wall clock at the moment of publication.
     pub published: (BootTime, Timestamp),
+    pub(crate) cluster_clock: ClusterClock,
+    pub(crate) tracker: KnowledgeTracker,
+    /// It has had no contact since it started or was paused.
+    pub(crate) is_interrupted: bool,
+    /// Its journal has records that are not merged.
+    pub(crate) has_journal: bool,
+    /// The cluster's version.
+    pub(crate) version: Version,
 }
 
 impl Standing {
@@ -69,12 +81,51 @@ impl Standing {
 
     /// The member's clocks at this moment. `applied` is the log time of the newest applied entry.
     pub fn promise_time(&self, boot: BootTime, wall: Timestamp, applied: LogTime) -> PromiseTime {
+        let now = self.present(boot, wall, applied);
         PromiseTime {
             boot,
-            lease: self.clock.lease(boot, applied),
+            lease: now.lease,
+            wall: now.wall,
             running: self.clock.running(boot),
             off_millis: self.clock.off_millis(boot, wall),
             contact_off_millis: self.clock.contact_off_millis(),
         }
+    }
+
+    /// The lease clock and the cluster's wall time at this moment.
+    pub fn present(&self, boot: BootTime, wall: Timestamp, applied: LogTime) -> Present {
+        self.cluster_clock.present(self.clock.lease(boot, applied), wall)
+    }
+
+    /// The time for observations that members compare with each other, such as relay coverage. It is
+    /// the cluster's wall time. Before version 9 it is the lease clock, which an outage can set back.
+    pub fn shared_time(&self, boot: BootTime, wall: Timestamp) -> Timestamp {
+        let now = self.present(boot, wall, LogTime::default());
+        if self.version >= PastTime::EXACT_SINCE { now.wall } else { now.lease }
+    }
+
+    /// What the member knows at this moment, for leasequery replies.
+    pub fn knowledge(&self, boot: BootTime, wall: Timestamp, applied: LogTime) -> Knowledge {
+        // A member that served a moment ago knows as much as an isolated one. So an election does
+        // not change any reply.
+        let is_between_phases = self.is_valid(boot, wall)
+            && !self.is_interrupted
+            && self.holds_until.is_some_and(|until| boot < until);
+        let currency = match self.mode_at(boot, wall) {
+            _ if self.phase == Phase::Differing => Currency::Unreliable,
+            Mode::Silent(_) if !is_between_phases => Currency::Behind,
+            _ => Currency::Current,
+        };
+        Knowledge {
+            now: self.present(boot, wall, applied),
+            currency,
+            has_journal: self.has_journal,
+            journal_lost_at: self.tracker.journal_lost_at(applied.at),
+        }
+    }
+
+    /// The changes that reached this member late, for queries by time.
+    pub fn late_changes(&self, now: Present) -> LateChanges {
+        self.tracker.late_changes(now.wall)
     }
 }

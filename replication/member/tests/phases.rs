@@ -44,6 +44,7 @@ impl OnlyVoter {
             session: Session(4),
             authority: None,
             clock: None,
+            knowledge: Default::default(),
             log_end: 0,
             assertion: None,
             replaced: None,

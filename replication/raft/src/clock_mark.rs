@@ -6,7 +6,8 @@
 use crate::marks::{self, StoredClocks};
 use parking_lot::Mutex;
 use replication_ledger::Timestamp;
-use replication_member::{BootTime, Event};
+use replication_member::{BootTime, Event, StoredKnowledge};
+use std::sync::Arc;
 use storage::{LogStore, OnDurable, StorageError};
 
 /// Shortest interval between two entries that carry the mark.
@@ -14,18 +15,23 @@ const ATTACH_INTERVAL_MILLIS: i64 = 250;
 
 #[derive(Default)]
 pub(crate) struct ClockMark {
-    /// The value of the driver's last turn, and the wall clock of that turn.
-    newest: Mutex<Option<(StoredClocks, Timestamp)>>,
-    /// The time of the last written value. It is locked during a write, so that no older value
+    /// The values of the driver's last turn, and the wall clock of that turn.
+    newest: Mutex<Option<(StoredClocks, Arc<StoredKnowledge>, Timestamp)>>,
+    /// The time and the knowledge of the last write. It is locked during a write, so that no older value
     /// replaces a newer one. The driver must therefore never lock it.
-    written_at: Mutex<Option<BootTime>>,
+    written: Mutex<Option<(BootTime, Arc<StoredKnowledge>)>>,
     receipt: Mutex<Option<Event>>,
 }
 
 impl ClockMark {
     /// Sets the value for the next write.
-    pub(crate) fn set(&self, clocks: StoredClocks, wall: Timestamp) {
-        *self.newest.lock() = Some((clocks, wall));
+    pub(crate) fn set(
+        &self,
+        clocks: StoredClocks,
+        knowledge: Arc<StoredKnowledge>,
+        wall: Timestamp,
+    ) {
+        *self.newest.lock() = Some((clocks, knowledge, wall));
     }
 
     /// Returns an [`Event::ClocksStored`] if the mark was written since the last call.
@@ -44,13 +50,17 @@ impl ClockMark {
     }
 
     fn write(&self, log: &dyn LogStore, on_durable: Option<OnDurable>) -> Result<(), StorageError> {
-        let mut written_at = self.written_at.lock();
-        let Some((clocks, wall)) = *self.newest.lock() else { return Ok(()) };
+        let mut written = self.written.lock();
+        let Some((clocks, knowledge, wall)) = self.newest.lock().clone() else { return Ok(()) };
         let boot = clocks.clock.stored_at;
-        let is_due = written_at.is_none_or(|at| boot.millis_since(at) >= ATTACH_INTERVAL_MILLIS);
+        let is_due =
+            written.as_ref().is_none_or(|(at, _)| boot.millis_since(*at) >= ATTACH_INTERVAL_MILLIS);
         if is_due || on_durable.is_some() {
+            if written.as_ref().is_none_or(|(_, known)| *known != knowledge) {
+                log.put_mark(marks::KNOWLEDGE, marks::encode(&*knowledge), None)?;
+            }
             log.put_mark(marks::CLOCKS, marks::encode(&clocks), on_durable)?;
-            *written_at = Some(boot);
+            *written = Some((boot, knowledge));
             *self.receipt.lock() = Some(Event::ClocksStored(boot, wall));
         }
         Ok(())

@@ -147,7 +147,8 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
                 actions.extend(self.member.handle(event, &facts, &*view));
             }
             if let Some((authority, clock)) = self.member.clocks_to_store(boot, view.globals()) {
-                self.clock_mark.set(marks::StoredClocks { authority, clock }, wall);
+                let clocks = marks::StoredClocks { authority, clock };
+                self.clock_mark.set(clocks, self.member.knowledge_to_store(), wall);
             }
             self.identity.update(view.globals(), &raft, self.member.peers(), boot);
             let before = self.publication.load().standing.mode;

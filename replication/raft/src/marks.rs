@@ -5,7 +5,7 @@ use crate::consensus::types::MemberAddress;
 use crate::proposals::address_marks;
 use bytes::Bytes;
 use replication_ledger::{KeyRange, PartnerDown, Session};
-use replication_member::{Repair, ReplacedReason, StoredAuthority, StoredClock};
+use replication_member::{Repair, ReplacedReason, StoredAuthority, StoredClock, StoredKnowledge};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -15,6 +15,8 @@ use storage::{LogStore, StorageError, encoding};
 pub(crate) const SESSION: &str = "session";
 /// The clocks and the authority of this member: [`StoredClocks`].
 pub(crate) const CLOCKS: &str = "clocks";
+/// What leasequery replies need after a restart: [`StoredKnowledge`]. It is written with the clocks.
+pub(crate) const KNOWLEDGE: &str = "knowledge";
 /// The reason why the cluster continued without this member: [`ReplacedReason`].
 pub(crate) const REPLACED: &str = "replaced";
 /// The addresses from which promises may have been proposed (`proposals/address_marks.rs`).
@@ -57,6 +59,7 @@ pub(crate) struct StoredClocks {
 pub(crate) struct StoredMarks {
     pub(crate) session: Session,
     pub(crate) clocks: Option<StoredClocks>,
+    pub(crate) knowledge: StoredKnowledge,
     pub(crate) replaced: Option<ReplacedReason>,
     pub(crate) repair: Option<Repair>,
     pub(crate) barred: Vec<KeyRange>,
@@ -72,6 +75,7 @@ impl StoredMarks {
         Ok(StoredMarks {
             session: read(log, SESSION)?.unwrap_or(Session(0)),
             clocks: read(log, CLOCKS)?,
+            knowledge: read(log, KNOWLEDGE)?.unwrap_or_default(),
             replaced: read(log, REPLACED)?,
             repair: read(log, REPAIR)?,
             barred: address_marks::decode(log.mark(BLOCKS)?.as_ref())?,

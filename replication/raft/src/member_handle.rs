@@ -283,11 +283,17 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         clock.lease(self.context.clocks.boot(), LogTime::default())
     }
 
-    /// Returns [`MemberHandle::lease_time`] as a function that does not keep the member alive.
-    pub fn lease_clock(&self) -> impl Fn() -> Timestamp + Send + Sync + use<RT, S> {
+    /// The time for observations that members compare with each other.
+    pub fn shared_time(&self) -> Timestamp {
+        let clocks = &self.context.clocks;
+        self.context.publication.load().standing.shared_time(clocks.boot(), clocks.wall())
+    }
+
+    /// Returns [`MemberHandle::shared_time`] as a function that does not keep the member alive.
+    pub fn shared_clock(&self) -> impl Fn() -> Timestamp + Send + Sync + use<RT, S> {
         let (publication, clocks) =
             (Arc::clone(&self.context.publication), self.context.clocks.clone());
-        move || publication.load().standing.clock.lease(clocks.boot(), LogTime::default())
+        move || publication.load().standing.shared_time(clocks.boot(), clocks.wall())
     }
 
     /// The boot clock of this machine.

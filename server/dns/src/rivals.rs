@@ -6,8 +6,8 @@
 use crate::dhcid::{dhcid, owners};
 use crate::limits::RIVALS_LEN_MAX;
 use replication_ledger::{
-    Binding, ClientDnsNames, ClientKey, DnsResult, LeaseKey, LedgerView, NameEntry, Reserved,
-    Timestamp, label_hash,
+    Binding, ClientDnsNames, ClientKey, DnsResult, LeaseKey, LedgerView, NameEntry, PastTime,
+    Reserved, Timestamp, label_hash,
 };
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -149,12 +149,12 @@ fn is_pair(one: &NameEntry, other: &NameEntry, view: &impl LedgerView) -> bool {
     })
 }
 
-fn last_transaction(entry: &NameEntry, view: &impl LedgerView) -> Option<(Timestamp, u64)> {
+fn last_transaction(entry: &NameEntry, view: &impl LedgerView) -> Option<(PastTime, u64)> {
     view.binding(entry.address).map(|binding| (binding.cltt, binding.changed_index))
 }
 
 /// Returns the claim of an entry to its name. One of the operator counts most, then the newer one.
-fn rank(entry: &NameEntry, view: &impl LedgerView) -> (bool, Option<(Timestamp, u64)>) {
+fn rank(entry: &NameEntry, view: &impl LedgerView) -> (bool, Option<(PastTime, u64)>) {
     let requested = entry.requested.as_ref().zip(view.binding(entry.address));
     let is_given = requested.is_some_and(|(names, binding)| is_given(names, binding, view));
     (is_given, last_transaction(entry, view))
@@ -195,7 +195,7 @@ mod tests {
         let mut lease = Details6::new(vpn, Prefix6::single(address), duid, 1);
         lease.device.set_link(link.parse().unwrap());
         let Bind { client, details, .. } = Bind::ipv6(key, client, Default::default(), lease);
-        let (state, cltt) = (BindingState::Active, Timestamp(number.into()));
+        let (state, cltt) = (BindingState::Active, PastTime::at(Timestamp(number.into())));
         table.put(Binding {
             address: key,
             client: client.clone(),
@@ -212,7 +212,8 @@ mod tests {
         };
         let ipv6 = NamedAddress6 { vpn, address, duid: duid.into(), ipv4_clients: Vec::new() };
         let names = ClientDnsNames { client, records, ipv6: Some(ipv6.into()) };
-        let (requested, maybe_in_dns, due) = (Some(names.clone()), vec![names], Some(cltt));
+        let (requested, maybe_in_dns, due) =
+            (Some(names.clone()), vec![names], Some(cltt.log_time()));
         let entry = NameEntry {
             address: key,
             requested,

@@ -2,10 +2,11 @@
 
 use replication_ledger::{
     BindingKey, Command, Globals, LeasequerySecret, LedgerView, MemberId, Octets, PastUnreadable,
-    PastView, Timestamp, VpnAddress,
+    PastView, Present, Timestamp, VpnAddress,
 };
 use replication_member::{
-    GatedOutcome, MemberView, Mode, Observation, PastWithJournal, RepeatFacts,
+    GatedOutcome, Knowledge, LateChanges, MemberView, Mode, Observation, PastWithJournal,
+    RepeatFacts,
 };
 use replication_raft::{
     ChangeListener, MemberHandle, ProposeError, StateMachineStore, TokioRuntime,
@@ -57,11 +58,14 @@ pub trait LeaseBackend: Send + Sync + 'static {
     /// Decrypts the secrets of requestors. The ledger has them encrypted.
     fn decrypt(&self, secrets: &[LeasequerySecret]) -> Vec<LeasequerySecret>;
 
-    /// True if the ledger with these globals is known to lack leases. Leasequeries are then not
-    /// answered, because a requestor would disconnect the subscribers that are missing.
-    fn is_incomplete(&self, _globals: &Globals) -> bool {
-        false
+    /// Returns the time for relay coverage, which members compare with each other.
+    fn shared_time(&self) -> Timestamp {
+        self.now()
     }
+
+    /// Returns what this member knows for leasequery replies. It is called inside
+    /// [`LeaseBackend::with_view`], with the globals of that view.
+    fn knowledge(&self, globals: &Globals) -> Knowledge;
 
     /// True while messages should wait, because this member serves again in a moment.
     fn holds_messages(&self) -> bool {
@@ -90,6 +94,9 @@ pub trait LeasequeryBackend: LeaseBackend {
     /// # Errors
     /// The store cannot be read.
     fn past(&self, key: Option<&BindingKey>) -> Result<Self::Past, PastUnreadable>;
+
+    /// Returns the changes that reached this member late, for queries by time.
+    fn late_changes(&self, now: Present) -> LateChanges;
 
     /// Calls `listener` after each applied entry, on the thread that applies it. So it must not
     /// block.
@@ -124,8 +131,12 @@ impl<S: StateMachineStore> LeaseBackend for MemberHandle<TokioRuntime, S> {
         MemberHandle::is_unconfirmed(self)
     }
 
-    fn is_incomplete(&self, globals: &Globals) -> bool {
-        self.incomplete(globals).is_some()
+    fn shared_time(&self) -> Timestamp {
+        MemberHandle::shared_time(self)
+    }
+
+    fn knowledge(&self, globals: &Globals) -> Knowledge {
+        MemberHandle::knowledge(self, globals)
     }
 
     fn observe(&self, observation: Observation) {
@@ -164,6 +175,10 @@ impl<S: StateMachineStore> LeasequeryBackend for MemberHandle<TokioRuntime, S> {
         MemberHandle::past(self, key)
     }
 
+    fn late_changes(&self, now: Present) -> LateChanges {
+        MemberHandle::late_changes(self, now)
+    }
+
     fn on_applied(&self, listener: ChangeListener) {
         MemberHandle::on_applied(self, listener);
     }
@@ -197,8 +212,12 @@ impl<P: LeaseBackend> LeaseBackend for Arc<P> {
         self.as_ref().is_unconfirmed()
     }
 
-    fn is_incomplete(&self, globals: &Globals) -> bool {
-        self.as_ref().is_incomplete(globals)
+    fn shared_time(&self) -> Timestamp {
+        self.as_ref().shared_time()
+    }
+
+    fn knowledge(&self, globals: &Globals) -> Knowledge {
+        self.as_ref().knowledge(globals)
     }
 
     fn observe(&self, observation: Observation) {
@@ -231,6 +250,10 @@ impl<A: LeasequeryBackend> LeasequeryBackend for Arc<A> {
 
     fn past(&self, key: Option<&BindingKey>) -> Result<Self::Past, PastUnreadable> {
         self.as_ref().past(key)
+    }
+
+    fn late_changes(&self, now: Present) -> LateChanges {
+        self.as_ref().late_changes(now)
     }
 
     fn on_applied(&self, listener: ChangeListener) {

@@ -7,7 +7,7 @@ use replication_ledger::{
     Session, Settings, Timestamp, VpnAddress, apply,
 };
 use replication_member::{
-    BootTime, Content, GatedOutcome, Mode, Observation, Proposals, Proposer, RepeatFacts,
+    BootTime, Content, GatedOutcome, Knowledge, Mode, Observation, Proposals, Proposer, RepeatFacts,
 };
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
@@ -169,6 +169,10 @@ impl LeaseBackend for Cluster {
 
     fn now(&self) -> Timestamp {
         now()
+    }
+
+    fn knowledge(&self, globals: &replication_ledger::Globals) -> Knowledge {
+        Knowledge::complete(self.now().max(globals.log_time.at))
     }
 
     fn decrypt(&self, secrets: &[LeasequerySecret]) -> Vec<LeasequerySecret> {

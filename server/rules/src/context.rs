@@ -11,7 +11,7 @@ use replication_ledger::{
     Globals, LedgerView, MacSource, MemberId, Ownership, Prefix, Prefix6, Settings, Subnet,
     Subnet6, Timestamp, VpnAddress, VpnNumber,
 };
-use replication_member::Mode;
+use replication_member::{Knowledge, Mode};
 use std::cell::Cell;
 use std::net::Ipv4Addr;
 
@@ -58,6 +58,8 @@ pub struct DecisionContext<'a, V> {
     pub is_late: bool,
     /// Its clock.
     pub now: Timestamp,
+    /// What it knows for leasequery replies.
+    pub knowledge: Knowledge,
     /// The other members that are reachable and serve clients.
     pub serving: &'a [MemberId],
     /// What the decision found. The caller takes them after each message.

@@ -17,7 +17,9 @@ use replication_ledger::{
     Proposal, ReferenceTable, Reservation, ReservationKey, Role, Session, Settings, Subnet,
     Timestamp, Vpn, VpnAddress, VpnRange, apply,
 };
-use replication_member::{BootTime, Content, GatedOutcome, Mode, Proposals, Proposer, RepeatFacts};
+use replication_member::{
+    BootTime, Content, GatedOutcome, Knowledge, Mode, Proposals, Proposer, RepeatFacts,
+};
 use server_wire::{CodePoints, Header, Message, MessageType, MessageWriter, Op, OptionCode};
 use std::net::Ipv4Addr;
 
@@ -224,6 +226,10 @@ pub(crate) struct Fixture {
     pub(crate) is_unconfirmed: bool,
     pub(crate) now: Timestamp,
     pub(crate) serving: Vec<MemberId>,
+    /// Changes the knowledge of a member that serves with a quorum.
+    pub(crate) knows: fn(Knowledge) -> Knowledge,
+    /// For how long the log time has stood still.
+    outage_seconds: u32,
     next_index: u64,
 }
 
@@ -242,6 +248,8 @@ impl Fixture {
             is_unconfirmed: false,
             now: Timestamp::from_seconds(START_SECONDS),
             serving: vec![MemberId(2)],
+            knows: |known| known,
+            outage_seconds: 0,
             next_index: 1,
         };
         fixture.enroll(1, OUR_ID);
@@ -278,7 +286,8 @@ impl Fixture {
             sequence: self.next_index,
             commands,
         };
-        let batch = Batch { log_time: LogTime::of(self.now), proposals: vec![proposal] };
+        let log_time = LogTime { at: self.now, wall: self.now.plus_seconds(self.outage_seconds) };
+        let batch = Batch { log_time, proposals: vec![proposal] };
         let mut outcomes = apply(&mut self.table, self.next_index, batch);
         self.next_index += 1;
         outcomes.pop().expect("of one proposal")
@@ -293,6 +302,19 @@ impl Fixture {
 
     pub(crate) fn pass(&mut self, seconds: u64) {
         self.now = Timestamp(self.now.0 + seconds * 1000);
+    }
+
+    /// Lets wall time pass while the log time stands still.
+    #[cfg(test)]
+    pub(crate) fn stand_still(&mut self, seconds: u32) {
+        self.outage_seconds += seconds;
+        self.settle();
+    }
+
+    pub(crate) fn knowledge(&self) -> Knowledge {
+        let mut known = Knowledge::complete(self.now);
+        known.now.wall = self.now.plus_seconds(self.outage_seconds);
+        (self.knows)(known)
     }
 
     pub(crate) fn give_buckets_to(&mut self, member: u64) {
@@ -331,6 +353,7 @@ impl Fixture {
             me: &self.me,
             mode: self.mode,
             now: self.now,
+            knowledge: self.knowledge(),
             serving: &self.serving,
             findings: Default::default(),
         };
@@ -378,6 +401,7 @@ impl Fixture {
             me: &self.me,
             mode: self.mode,
             now: self.now,
+            knowledge: self.knowledge(),
             serving: &self.serving,
             findings: Default::default(),
         };
@@ -444,6 +468,7 @@ impl Fixture {
             me: &self.me,
             mode: self.mode,
             now: self.now,
+            knowledge: self.knowledge(),
             serving: &self.serving,
             findings: Default::default(),
         };

@@ -1,5 +1,7 @@
 //! The limits of this crate on everything that others can cause it to store or to give.
 
+use std::time::Duration;
+
 /// The time for which an offered address is kept for its client, in seconds.
 pub const OFFER_SECONDS: u32 = 10;
 
@@ -173,3 +175,7 @@ pub const PATH_CONFIRMATION_MILLIS: i64 = 250;
 pub const PATH_CLOCK_SKEW_MILLIS: i64 = 500;
 /// A relay agent without a client for this long is forgotten.
 pub const PATH_EXPIRY_SECONDS: u32 = 7 * 86_400;
+
+/// For how long a new leasequery connection waits for a server that is not serving, before it gets an
+/// answer that is marked as incomplete.
+pub const LEASEQUERY_RETURN_WAIT: Duration = Duration::from_secs(2);

@@ -24,7 +24,7 @@ pub(crate) fn has_waited<'r, V: LedgerView, R: Iterator<Item = &'r Binding>>(
         return false;
     }
     // The other server may have had the first message a little earlier.
-    let was_served = |binding: &Binding| binding.cltt.plus_seconds(1) >= *since;
+    let was_served = |binding: &Binding| binding.cltt.log_time().plus_seconds(1) >= *since;
     let waits = now < since.plus_seconds(takeover + WAITING_SECONDS_MAX)
         && !recent(records()).any(was_served);
     if !waits {

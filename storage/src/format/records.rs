@@ -16,11 +16,11 @@ use replication_ledger::{
     FirstTransaction, Globals, HardwareAddress, Hook, Host, HostChange, ImportedLease, LeaseKeys,
     LeasePart, LeaseTimeOverrides, LeaseTimes, LeasequeryDialect, LeasequeryKind, LeasequerySecret,
     LeasequerySettings, LogTime, LossyRecovery, MemberId, MemberRecord, Merge, MessageRates,
-    NameRules, Octets, OptionValue, OwnershipMap, PacketRules, Part, PartnerDown, PoolRules,
-    Prefix, Proposal, Question, Registration, ReplacedHost, RequestorSettings, Reservation,
-    ReservationKey, Resumed, Role, RunningTime, Salt, SecretHash, Sending, Session, Settings,
-    Spaces, Step, Subnet, SubnetDescription, TakeOver, Test, Timestamp, Token, TokenRole, Tokens,
-    VendorClass, Version, Vpn, VpnAddress, VpnNumber, VpnRange, WallClock,
+    NameRules, Octets, OptionValue, OwnershipMap, PacketRules, Part, PartnerDown, PastTime,
+    PoolRules, Prefix, Proposal, Question, Registration, ReplacedHost, RequestorSettings,
+    Reservation, ReservationKey, Resumed, Role, RunningTime, Salt, SecretHash, Sending, Session,
+    Settings, Spaces, Step, Subnet, SubnetDescription, TakeOver, Test, Timestamp, Token, TokenRole,
+    Tokens, VendorClass, Version, Vpn, VpnAddress, VpnNumber, VpnRange, WallClock,
 };
 use replication_ledger::{
     AddressPool6, Class6, ClassFamily, ClassLimits6, ClientRules6, Conditional6, ConsoleSession,
@@ -300,7 +300,7 @@ plain! { DrainPlan, JoinTokens, MemberChange, Prefix6, Range6, RecentEnds }
 plain! {
     AddressRange, Bind, BucketMap, Checksum, ClientKey, ConfigChange, ContactLoss, DnsResult,
     EventId, Fingerprint, HardwareAddress, ImportedLease, LogTime, LossyRecovery, MemberId,
-    Octets, OwnershipMap, PartnerDown, Prefix, RunningTime, SecretHash, Session, Timestamp, VecDeque<Conflict>,
+    Octets, OwnershipMap, PartnerDown, PastTime, Prefix, RunningTime, SecretHash, Session, Timestamp, VecDeque<Conflict>,
     Vpn, VpnAddress, VpnNumber, VpnRange, WallClock, Spaces, Salt, LeaseKeys, Registration,
 }
 

@@ -3,7 +3,7 @@
 use crate::StorageError;
 use crate::format::encoding;
 use crate::ledger::image::{ImageHeader, address_key};
-use replication_ledger::{Binding, BindingState, LogTime, Version};
+use replication_ledger::{Binding, BindingState, LogTime, PastTime, Version};
 
 /// The leases that a member has given or ended without a quorum. The default has none.
 #[derive(Default)]
@@ -56,10 +56,10 @@ impl Journaled {
         if let Some(known) = known.filter(is_later) {
             return known;
         }
-        let cltt = own.cltt.min(self.now.at);
+        let cltt = own.cltt.min(PastTime::at(self.now.at));
         // A lease that has ended expires after the restore. So it gets into the history, and its DNS
         // names go.
-        let until = if own.state == BindingState::Active { own.until } else { cltt };
+        let until = if own.state == BindingState::Active { own.until } else { cltt.log_time() };
         Binding { state: BindingState::Active, until, cltt, changed_index: index, ..own.clone() }
     }
 }
@@ -72,7 +72,8 @@ mod tests {
 
     fn binding(address: u32, changed_index: u64, cltt: u64) -> Binding {
         let address = LeaseKey::global(address.into());
-        let (state, until, cltt) = (BindingState::Active, Timestamp(cltt + 100), Timestamp(cltt));
+        let (state, until, cltt) =
+            (BindingState::Active, Timestamp(cltt + 100), PastTime::at(Timestamp(cltt)));
         Binding { address, state, changed_index, cltt, until, ..contract::sample() }
     }
 

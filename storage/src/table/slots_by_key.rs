@@ -93,7 +93,7 @@ impl Age {
             return Age(NonZeroU32::MIN);
         }
         // The seconds need more than 32 bits only after the year 2105.
-        let seconds = u32::try_from(binding.cltt.seconds()).unwrap_or(u32::MAX);
+        let seconds = u32::try_from(binding.cltt.log_time().seconds()).unwrap_or(u32::MAX);
         let age = (u32::MAX - 1).saturating_sub(seconds).max(2);
         Age(NonZeroU32::new(age).unwrap_or(NonZeroU32::MAX))
     }
@@ -257,7 +257,7 @@ mod tests {
         for number in 0..len {
             binding.address = LeaseKey::global((0x0a00_0000 + number).into());
             binding.client = client_of(number);
-            binding.cltt = Timestamp::from_seconds(number.into());
+            binding.cltt = replication_ledger::PastTime::at(Timestamp::from_seconds(number.into()));
             binding.state = BindingState::Active;
             table.put(binding.clone());
             if number + 1 < len {

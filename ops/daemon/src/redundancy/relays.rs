@@ -6,7 +6,7 @@ use crate::running_member::RunningMember;
 use ops_api::cluster::{Cluster, MemberRole};
 use ops_api::redundancy::RelayCoverage;
 use replication_ledger::{LedgerView, MemberId};
-use server_rules::coverage::{ClientPath, PathState, Reach};
+use server_rules::coverage::{ClientPath, PathState, Reach, wall_time};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::net::IpAddr;
@@ -56,7 +56,7 @@ impl Relay {
         running.read(|view| {
             let (globals, vpn) = (view.globals(), path.vpn);
             let settings = &globals.settings;
-            let wall = |at| globals.log_time.to_wall(at).seconds();
+            let wall = |at| wall_time(at, globals).seconds();
             Some(Relay {
                 path: *path,
                 subnet: Cidr::of_subnet(settings, vpn, seen.subnet()?)?,

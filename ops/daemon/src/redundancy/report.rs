@@ -58,7 +58,7 @@ pub(crate) struct OwnPaths {
 impl OwnPaths {
     /// Follows the mode of the member from now on.
     pub(crate) fn follow(&self, running: &RunningMember) {
-        let (since, clock) = (Arc::clone(&self.connected_since), running.member.lease_clock());
+        let (since, clock) = (Arc::clone(&self.connected_since), running.member.shared_clock());
         running.member.on_mode(Arc::new(move |mode| {
             since.store(if mode.commits() { clock().0 } else { 0 }, Ordering::Relaxed);
         }));

@@ -174,7 +174,10 @@ impl CoverageWatch {
     pub(crate) fn store(&self, running: &RunningMember) {
         let (known, now) = running.read(|view| {
             let servers = view.globals().servers().filter(|(_, server)| !server.removed);
-            (Vec::from_iter(servers.map(|(id, _)| id)), view.globals().log_time.at)
+            (
+                Vec::from_iter(servers.map(|(id, _)| id)),
+                server_rules::coverage::expiry_time(view.globals()),
+            )
         });
         let mut file = lock(&self.file);
         let Some(file) = file.as_mut().filter(|_| !known.is_empty()) else { return };

@@ -248,7 +248,8 @@ fn unserved<F: Judged>(
 }
 
 fn is_given_since(binding: &Binding, at: Timestamp) -> bool {
-    binding.state == BindingState::Active && binding.cltt.plus_millis(ANSWER_MILLIS) >= at
+    binding.state == BindingState::Active
+        && binding.cltt.log_time().plus_millis(ANSWER_MILLIS) >= at
 }
 
 /// True if some server has given the client a lease since this moment.

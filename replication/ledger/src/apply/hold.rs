@@ -36,7 +36,8 @@ pub(super) fn has_shorter_holds(before: &Settings6, after: &Settings6) -> bool {
 
 /// The end of the hold that is due for this key. Each end gets one, so `Vacate` can cut it short.
 fn hold_end(view: &impl LedgerView, key: LeaseKey) -> Option<Timestamp> {
-    let binding = view.binding(key).filter(|it| was_given_up(it) && it.until <= it.state_since)?;
+    let binding =
+        view.binding(key).filter(|it| was_given_up(it) && it.until <= it.state_since.log_time())?;
     let (lease, settings) = (binding.ipv6()?, &view.globals().settings.ipv6);
     settings.prefix_pool_of(lease.vpn(), lease.prefix)?;
     let seconds = hold_seconds(settings, lease.vpn(), lease.link());
@@ -96,7 +97,7 @@ impl<T: LedgerTable> Applying<'_, T> {
         let shortened = held.filter_map(|binding| {
             let lease = binding.ipv6()?;
             let seconds = hold_seconds(&layout.settings.ipv6, lease.vpn(), lease.link());
-            let end = binding.state_since.plus_seconds(seconds).max(now);
+            let end = binding.state_since.log_time().plus_seconds(seconds).max(now);
             (end < binding.until).then_some((binding.address, end))
         });
         for (key, end) in shortened.collect::<Vec<_>>() {

@@ -6,9 +6,8 @@ use crate::leases::binding::BindingEvent;
 use crate::log::command::ImportedLease;
 use crate::view::LedgerTable;
 use crate::{
-    AnnouncedImport, BindingState, Globals, KeyRange, Layout, MemberId, Outcome, Refusal,
-    Timestamp, is_clear, settled_everywhere, unsettled_servers, waits_for_unseen,
-    waits_for_unseen_in,
+    AnnouncedImport, BindingState, Globals, KeyRange, Layout, MemberId, Outcome, PastTime, Refusal,
+    is_clear, settled_everywhere, unsettled_servers, waits_for_unseen, waits_for_unseen_in,
 };
 
 /// Checks that the servers could settle an announcement soon. Otherwise it would only keep addresses
@@ -114,9 +113,10 @@ impl<T: LedgerTable> Applying<'_, T> {
             }
             known => known.is_some(),
         };
-        let cltt = Timestamp(now.0.saturating_sub(u64::from(seen_seconds_ago) * 1000));
-        let mut binding = unpromised(bind, sender, self.index, cltt);
-        renew(&mut binding, BindingEvent::Allocate, until, cltt);
+        let cltt = seconds_ago(self.table.globals(), seen_seconds_ago);
+        let mut binding = unpromised(bind, sender, self.index, cltt.log_time());
+        renew(&mut binding, BindingEvent::Allocate, until, cltt.log_time());
+        binding.state_since = cltt;
         if reserved.is_some_and(|reserved| !reserved.fits_holder(&binding)) {
             return false;
         }
@@ -142,5 +142,15 @@ impl<T: LedgerTable> Applying<'_, T> {
             self.began(address);
         }
         true
+    }
+}
+
+/// The time that lies this far in the past. Before version 9, outages make it older.
+// [AV-T4]
+fn seconds_ago(globals: &Globals, seconds: u32) -> PastTime {
+    let (now, millis) = (globals.log_time, -i64::from(seconds) * 1000);
+    match globals.version >= PastTime::EXACT_SINCE {
+        true => globals.wall_clock.past_time_of(now.wall.plus_millis(millis), now),
+        false => PastTime::at(now.at.plus_millis(millis)),
     }
 }

@@ -12,8 +12,8 @@ use crate::leases::binding::BindingEvent;
 use crate::view::{LedgerTable, LedgerView};
 use crate::{
     Binding, BindingState, CommittedBinding, Conflict, Event, Globals, HeldSince, Holding,
-    JournalKind, JournalRecord, Layout, LeaseEnd, Merge, Merged, Outcome, Ownership, Refusal,
-    Reserved, RunningTime, Timestamp, Version, waits_for_unseen_in,
+    JournalKind, JournalRecord, Layout, LeaseEnd, Merge, Merged, Outcome, Ownership, PastTime,
+    Refusal, Reserved, RunningTime, Timestamp, Version, waits_for_unseen_in,
 };
 
 /// The version from which a transaction's time includes the time for which its member was off.
@@ -23,8 +23,11 @@ const TRUE_CLTT_SINCE: Version = Version(8);
 struct Arrived {
     record: JournalRecord,
     until: Timestamp,
-    cltt: Timestamp,
+    cltt: PastTime,
+    /// The beginning of the promise, for comparisons with deadlines.
     since: Timestamp,
+    /// The same as a past time.
+    state_since: PastTime,
     is_over: bool,
     /// The times by the wall clock. `None` before [`HeldSince::SINCE`].
     span: Option<Span>,
@@ -54,11 +57,19 @@ impl Arrived {
         };
         let (until, since) = (moment(record.until), moment(record.since));
         // [AV-T2] The end of a promise may be late. A late transaction would replace newer ones.
-        let cltt = match span.filter(|_| globals.version >= TRUE_CLTT_SINCE) {
-            Some(span) => globals.wall_clock.moment_of(span.last, globals.log_time),
-            None => moment(record.cltt),
+        let (clock, log_time) = (&globals.wall_clock, globals.log_time);
+        let [cltt, state_since] = match span {
+            Some(span) if globals.version >= PastTime::EXACT_SINCE => {
+                let first = record.first.map_or(record.since, |first| first.at);
+                let began = span.begin.plus_millis(record.since.millis_since(first));
+                [span.last, began.min(span.last)].map(|wall| clock.past_time_of(wall, log_time))
+            }
+            Some(span) if globals.version >= TRUE_CLTT_SINCE => {
+                [clock.moment_of(span.last, log_time), since].map(PastTime::at)
+            }
+            _ => [moment(record.cltt), since].map(PastTime::at),
         };
-        Arrived { record, until, cltt, since, is_over, span }
+        Arrived { record, until, cltt, since, state_since, is_over, span }
     }
 
     /// The beginning of a holding that begins with this record.
@@ -197,7 +208,7 @@ impl<T: LedgerTable> Applying<'_, T> {
         let kept = before.as_ref().map_or(Timestamp(0), end_of);
         // The promise began when the isolated member made it, not with the merge.
         let running = before.as_ref().filter(|before| before.state == BindingState::Active);
-        let since = running.map_or(arrived.since, |before| before.state_since);
+        let since = running.map_or(arrived.state_since, |before| before.state_since);
         let newer = before.as_ref().is_none_or(|before| {
             arrived.is_newer(before)
                 && !transfer::is_superseded(&*self.table, &arrived.record, before)
@@ -217,7 +228,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             None => self.binding_of(arrived),
         };
         binding.advance(event, self.now);
-        binding.state_since = since.min(self.now);
+        binding.state_since = since.min(PastTime::at(self.now));
         binding.held_since = held_since.not_after(self.now).with_transfer(binding.is_transferred());
         binding.until = until;
         binding.changed_index = self.index;
@@ -234,13 +245,13 @@ impl<T: LedgerTable> Applying<'_, T> {
     /// Makes a binding of the record, still in state `Free`.
     fn binding_of(&self, arrived: Arrived) -> Binding {
         let held_since = arrived.held_since();
-        let Arrived { record, until, cltt, since, .. } = arrived;
+        let Arrived { record, until, cltt, state_since, .. } = arrived;
         Binding {
             address: record.address,
             state: BindingState::Free,
             client: record.client,
             hardware: record.hardware,
-            state_since: since,
+            state_since,
             held_since,
             until,
             cltt: after_former(&*self.table, record.address, cltt),
@@ -304,7 +315,8 @@ impl<T: LedgerTable> Applying<'_, T> {
         binding.until = until;
         binding.end_index = self.index;
         binding.changed_index = self.index;
-        let mut holding = Holding::of(&binding, binding.cltt, &self.table.globals().wall_clock);
+        let mut holding =
+            Holding::of(&binding, binding.cltt.log_time(), &self.table.globals().wall_clock);
         if let Some(span) = span {
             holding.end = span.end.max(holding.begin);
             if continued.is_none() {
@@ -348,7 +360,7 @@ fn updated(before: Binding, arrived: Arrived) -> Binding {
         hardware: record.hardware,
         // The CLTT always grows, so that the newest leasequery reply names the newest client even
         // if clocks differ [AV-I6].
-        cltt: cltt.max(before.cltt.plus_millis(1)),
+        cltt: cltt.max(before.cltt.next()),
         promised_by: record.member,
         giaddr: if relayed { record.giaddr } else { before.giaddr },
         details: record.details.or(Some(&before.details)),
@@ -362,7 +374,8 @@ fn updated(before: Binding, arrived: Arrived) -> Binding {
 fn overtakes(globals: &Globals, binding: &Binding) -> bool {
     let stands = matches!(binding.state, BindingState::Active | BindingState::Declined);
     let vpn = binding.address.vpn;
-    let is_outdated = globals.resumed_in(vpn).is_some_and(|it| binding.cltt <= it.outdated_until);
+    let is_outdated =
+        globals.resumed_in(vpn).is_some_and(|it| binding.cltt.log_time() <= it.outdated_until);
     is_outdated
         || waits_for_unseen_in(globals, vpn)
             && !(stands && promised_in_this_epoch(globals, binding))

@@ -3,18 +3,14 @@
 use crate::leases::binding::BindingEvent;
 use crate::log::command::Bind;
 use crate::view::LedgerView;
-use crate::{Binding, BindingState, HeldSince, LeaseKey, MemberId, Timestamp};
+use crate::{Binding, BindingState, HeldSince, LeaseKey, MemberId, PastTime, Timestamp};
 
 /// Returns the CLTT for a record that replaces that of the address's former client. A merge or an
 /// import brings a time in the past, and the log's time may have stood still since.
 // [AV-I6] The CLTT of an address grows, so the reply of a lagging member never looks like the newest.
-pub(super) fn after_former(
-    view: &impl LedgerView,
-    address: LeaseKey,
-    cltt: Timestamp,
-) -> Timestamp {
+pub(super) fn after_former(view: &impl LedgerView, address: LeaseKey, cltt: PastTime) -> PastTime {
     let former = view.binding(address).filter(|_| view.globals().version >= HeldSince::SINCE);
-    former.map_or(cltt, |former| cltt.max(former.cltt.plus_millis(1)))
+    former.map_or(cltt, |former| cltt.max(former.cltt.next()))
 }
 
 /// Makes a record for the client of `bind`, still without a promise.
@@ -24,10 +20,10 @@ pub(super) fn unpromised(bind: Bind, promised_by: MemberId, index: u64, at: Time
         state: BindingState::Free,
         client: bind.client,
         hardware: bind.hardware,
-        state_since: at,
+        state_since: PastTime::at(at),
         held_since: HeldSince::at(at),
         until: at,
-        cltt: at,
+        cltt: PastTime::at(at),
         end_index: 0,
         changed_index: index,
         promised_by,
@@ -46,7 +42,7 @@ pub(super) fn renew(binding: &mut Binding, event: BindingEvent, until: Timestamp
         || binding.state == BindingState::Reset && binding.is_transferred();
     binding.advance(event, cltt);
     binding.until = if continues { binding.until.max(until) } else { until };
-    binding.cltt = cltt;
+    binding.cltt = PastTime::at(cltt);
 }
 
 /// Updates the client's details. Options that the message lacks stay as they were.

@@ -30,7 +30,7 @@ pub fn may_adopt(view: &impl LedgerView, claim: Claim<'_>) -> Result<(), Refusal
     }
     let Some(known) = view.binding(address) else { return Ok(()) };
     let is_displaced = globals.displaced_at(address).is_some_and(|it| it.client == *client);
-    let is_outdated = known.cltt <= resumed.outdated_until;
+    let is_outdated = known.cltt.log_time() <= resumed.outdated_until;
     match known.state {
         BindingState::Free => Ok(()),
         // The host that has answered the probe is this client.
@@ -50,10 +50,10 @@ pub fn is_new_conflict(view: &impl LedgerView, claim: Claim<'_>) -> bool {
     let Some((resumed, known)) = globals.resumed_in(address.vpn).zip(view.binding(address)) else {
         return false;
     };
-    let is_shown = |it: &Conflict| it.address == address && it.at >= known.state_since;
+    let is_shown = |it: &Conflict| it.address == address && it.at >= known.state_since.log_time();
     globals.version >= EXACT_CONFLICTS_SINCE
         && known.state == BindingState::Active
-        && known.state_since >= resumed.at
+        && known.state_since.log_time() >= resumed.at
         && known.ipv6().map(|lease| lease.prefix) == claim.prefix()
         && !claim.continues(known)
         && !globals.conflict_events.iter().any(is_shown)
@@ -156,7 +156,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             hardware,
             // The client is told now to stop using the address.
             until: self.now,
-            cltt: self.now,
+            cltt: crate::PastTime::at(self.now),
             committed: self.table.binding(address).map(CommittedBinding::from_binding),
             ipv6: details.to_ipv6(),
         };

@@ -21,7 +21,7 @@ impl<T: LedgerTable> Applying<'_, T> {
         let is_first_answer = |first: &Binding| {
             first.state == BindingState::Active
                 && first.address.vpn == bind.address.vpn
-                && self.now.seconds_since(first.state_since) <= SAME_MESSAGE_SECONDS
+                && self.now.seconds_since(first.state_since.log_time()) <= SAME_MESSAGE_SECONDS
                 && first.ipv6().is_some_and(|it| it.link() == new.link())
                 && first.line() == line_of(bind.giaddr, &bind.details)
         };

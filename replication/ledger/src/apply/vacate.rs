@@ -16,7 +16,7 @@ impl<T: LedgerTable> Applying<'_, T> {
         &mut self,
         address: LeaseKey,
         client: &ClientKey,
-        cltt: Timestamp,
+        cltt: crate::PastTime,
     ) -> Applied {
         let (index, now) = (self.index, self.now);
         let known = self.table.binding(address).filter(|binding| binding.client == *client);

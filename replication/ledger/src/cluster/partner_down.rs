@@ -134,7 +134,7 @@ pub fn unseen_until(globals: &Globals, is_ipv6: bool) -> Option<Timestamp> {
 
 /// True if the binding's newest promise was made in this epoch.
 pub(crate) fn promised_in_this_epoch(globals: &Globals, binding: &Binding) -> bool {
-    globals.assertion.is_none_or(|assertion| binding.cltt > assertion.at)
+    globals.assertion.is_none_or(|assertion| binding.cltt.log_time() > assertion.at)
 }
 
 /// True if the survivor may renew only promises of this epoch. Its authority had run out, so others

@@ -3,7 +3,7 @@
 use crate::leases::held_since::Ending;
 use crate::{
     ClientKey, Details, Details6, HardwareAddress, HeldSince, LeaseKey, LimitedClasses, MemberId,
-    Timestamp, VpnAddress, VpnNumber,
+    PastTime, Timestamp, VpnAddress, VpnNumber,
 };
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -75,13 +75,13 @@ pub struct Binding {
     /// That client's hardware address.
     pub hardware: HardwareAddress,
     /// When `state` was entered (start-time-of-state, RFC 6926 §6.2.4).
-    pub state_since: Timestamp,
+    pub state_since: PastTime,
     /// Since when the client has or had the address behind this relay agent.
     pub held_since: HeldSince,
     /// The end of the promise, of the quarantine of a declined address, or of a `hold`.
     pub until: Timestamp,
-    /// Client-last-transaction-time (RFC 4388 §6.1), by the log's time.
-    pub cltt: Timestamp,
+    /// Client-last-transaction-time (RFC 4388 §6.1).
+    pub cltt: PastTime,
     /// Log index of the newest end, 0 if there was none [AV-Q4].
     pub end_index: u64,
     /// Log index of the newest change of any kind.
@@ -128,8 +128,19 @@ impl Binding {
     /// The end of the promise or quarantine. Unlike `until`, it does not include a `hold`.
     pub(crate) fn promised_until(&self) -> Timestamp {
         match self.state {
-            BindingState::Expired | BindingState::Released => self.until.min(self.state_since),
+            BindingState::Expired | BindingState::Released => {
+                self.until.min(self.state_since.log_time())
+            }
             _ => self.until,
+        }
+    }
+
+    /// When the state really began. A merged release or decline has the time of the merge in
+    /// `state_since`.
+    pub fn state_began(&self) -> PastTime {
+        match self.state {
+            BindingState::Released | BindingState::Declined => self.state_since.min(self.cltt),
+            _ => self.state_since,
         }
     }
 
@@ -170,7 +181,7 @@ impl Binding {
         };
         if self.state != transition.to {
             self.state = transition.to;
-            self.state_since = now;
+            self.state_since = PastTime::at(now);
         }
         true
     }

@@ -242,7 +242,7 @@ pub enum Command {
         /// The client that has the address or had it last.
         client: ClientKey,
         /// [`crate::Binding::cltt`] as the sender saw it. Another promise does not end.
-        cltt: Timestamp,
+        cltt: crate::PastTime,
     },
     /// Ends the waits for lost servers and after a lossy recovery, at the operator's risk.
     Resume {

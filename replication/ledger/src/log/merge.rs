@@ -194,7 +194,7 @@ pub struct Conflict {
     /// The end of the rejected promise, by the log's time.
     pub until: Timestamp,
     /// The client-last-transaction-time of the rejected promise, by the log's time.
-    pub cltt: Timestamp,
+    pub cltt: crate::PastTime,
     /// The committed binding, which remains. None if the address never had one.
     pub committed: Option<CommittedBinding>,
     /// The rejected IPv6 lease. `address` is then only its key.

@@ -133,7 +133,7 @@ fn compare(table: &impl LedgerView, model: &ReferenceTable, random: &mut Draws) 
 
 /// Sorts records as the methods that list them must.
 fn newest_first(binding: &Binding) -> (bool, std::cmp::Reverse<u64>) {
-    let seconds = if binding.is_held() { 0 } else { binding.cltt.seconds() };
+    let seconds = if binding.is_held() { 0 } else { binding.cltt.log_time().seconds() };
     (!binding.is_held(), std::cmp::Reverse(seconds))
 }
 
@@ -194,10 +194,10 @@ impl Draws {
             state,
             client,
             hardware,
-            state_since: Timestamp(step),
+            state_since: crate::PastTime::at(Timestamp(step)),
             held_since: crate::HeldSince::at(Timestamp(step)),
             until: Timestamp(self.below(2000) as u64),
-            cltt: Timestamp(step),
+            cltt: crate::PastTime::at(Timestamp(step)),
             end_index: if state.is_ended() { step } else { 0 },
             changed_index: step,
             promised_by: MemberId(1),

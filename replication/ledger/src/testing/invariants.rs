@@ -168,7 +168,7 @@ mod tests {
         crate::LedgerTable::put(&mut table, binding.clone());
         let mut other = table.clone();
         assert_eq!(converged(&table, &other), Ok(()));
-        let newer = Binding { cltt: crate::Timestamp(binding.cltt.0 + 1), ..binding };
+        let newer = Binding { cltt: binding.cltt.next(), ..binding };
         let address = newer.address;
         crate::LedgerTable::put(&mut other, newer);
         assert_eq!(converged(&table, &other), Err(Violation::Diverged(address)));

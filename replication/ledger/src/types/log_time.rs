@@ -108,7 +108,7 @@ impl LogTime {
         LogTime { at: self.at.max(previous.at), ..self }
     }
 
-    /// Converts a moment of the log's time to wall time.
+    /// Converts a deadline to wall time. For a past time, see [`crate::WallClock::time_of`].
     pub fn to_wall(self, moment: Timestamp) -> Timestamp {
         moment.plus_millis(self.wall.millis_since(self.at))
     }

@@ -95,6 +95,7 @@ fn at(seconds: u64) -> PromiseTime {
     PromiseTime {
         boot: BootTime(i64::try_from(seconds).expect("small") * 1000),
         lease: Timestamp::from_seconds(NOW + seconds),
+        wall: Timestamp::from_seconds(NOW + seconds),
         running: RunningTime((1000 + seconds) * 1000),
         off_millis: 0,
         contact_off_millis: 0,
@@ -281,7 +282,7 @@ fn the_view_shows_the_journal_over_the_applied_state() {
     member.promise(&bind(1, 1), 40);
     let view = member.view();
     let shown = view.binding(ip(1)).expect("bound");
-    assert_eq!(shown.cltt, at(40).lease);
+    assert_eq!(shown.cltt.log_time(), at(40).lease);
     assert_eq!(shown.until, at(0).lease.lease_end(40_000), "longer than in the last reply");
     let all: Vec<_> = view.bindings_from(ip(0)).map(|b| (b.address, b.state)).collect();
     let expected = [
@@ -319,6 +320,37 @@ fn an_address_has_one_record_with_the_latest_end_that_its_client_was_told() {
         other => panic!("{other:?}"),
     });
     assert_eq!(follows.collect::<Vec<_>>(), [(0, 2, false), (2, 9, false)]);
+}
+
+// proves [AV-T4]
+#[test]
+fn a_journal_record_keeps_its_time_across_a_reboot() {
+    let mut member = IsolatedMember::new(&[], vec![]);
+    let before = member.promise(&bind(3, 7), 10);
+    let rebooted =
+        |seconds| PromiseTime { off_millis: 600_000, wall: at(seconds + 600).wall, ..at(seconds) };
+    let after = JournalRecord { off_millis: 600_000, ..member.promise(&bind(4, 8), 30) };
+    member.journal = Journal::load(&member.table, A, [before, after].into_iter(), 2, rebooted(40));
+    let view = member.view();
+    let ages = [1, 3, 4].map(|last| {
+        let binding = view.binding(ip(last)).expect("bound");
+        let time = replication_ledger::BindingTimes::of(binding, &view).past(binding.cltt);
+        rebooted(40).wall.seconds_since(time)
+    });
+    assert_eq!(ages, [640, 630, 10]);
+}
+
+// proves [AV-I6]
+#[test]
+fn after_a_restart_a_record_does_not_hide_a_later_committed_transaction() {
+    let record = IsolatedMember::new(&[], vec![]).promise(&bind(1, 1), 10);
+    let (mut table, index) = applied();
+    let commands = vec![Command::Bind(Box::new(bind(1, 1)))];
+    let proposals = vec![Proposal { member: B, session: Session(1), sequence: 99, commands }];
+    apply(&mut table, index + 1, Batch { log_time: LogTime::of(at(20).lease), proposals });
+    let journal = Journal::load(&table, A, [record].into_iter(), 1, at(30));
+    let view = crate::MemberView::new(&table, &journal, A, None);
+    assert_eq!(view.binding(ip(1)).map(|binding| binding.promised_by), Some(B));
 }
 
 // proves [AV-T2]

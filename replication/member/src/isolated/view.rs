@@ -103,6 +103,10 @@ impl<V: LedgerView> LedgerView for JournalView<'_, V> {
         self.journaled(address).or_else(|| self.applied.binding(address))
     }
 
+    fn journal_offset_millis(&self, binding: &Binding) -> Option<i64> {
+        self.journal.offset_millis(binding)
+    }
+
     fn bindings_of_client<'a>(
         &'a self,
         client: &'a ClientKey,

@@ -46,7 +46,7 @@ fn an_imported_lease_takes_its_address_from_whoever_owns_it() {
     assert_eq!(import(&mut cluster, vec![declined]), Outcome::Done { count: 0 });
     assert_eq!(cluster.table.binding(ip("10.0.0.8")).map(|binding| binding.until), until);
     let binding = cluster.table.binding(ip("10.0.0.2")).expect("it is there");
-    assert_eq!(time(cluster.now).millis_since(binding.cltt), 100_000);
+    assert_eq!(time(cluster.now).millis_since(binding.cltt.log_time()), 100_000);
 }
 
 #[test]

@@ -14,6 +14,7 @@ fn a_promise_enters_the_journal_only_in_its_own_phase() {
     let now = PromiseTime {
         boot: BootTime(1_000),
         lease: Timestamp(5_000),
+        wall: Timestamp(5_000),
         running: RunningTime(1_000),
         off_millis: 0,
         contact_off_millis: 0,
@@ -43,6 +44,7 @@ pub(super) fn isolated(cluster: &Cluster, narrowing: Narrowing) -> (JournalGate,
     let now = PromiseTime {
         boot: BootTime(1_000),
         lease: time(cluster.now),
+        wall: time(cluster.now),
         running: RunningTime(1_000),
         off_millis: 0,
         contact_off_millis: 0,

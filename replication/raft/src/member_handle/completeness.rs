@@ -1,9 +1,10 @@
-//! Whether a member knows that its ledger lacks committed data.
+//! Whether a member's ledger may lack data.
 
 use super::MemberHandle;
 use crate::consensus::state_machine::StateMachineStore;
 use openraft::AsyncRuntime;
-use replication_ledger::Globals;
+use replication_ledger::{Globals, Present};
+use replication_member::{Currency, Knowledge, LateChanges};
 
 /// The reason why a member's ledger must not be presented as the cluster's data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,5 +25,21 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         }
         let is_enrolled = globals.members.contains_key(&self.member_id());
         (!is_enrolled && self.cluster_id().is_some()).then_some(Incomplete::Joining)
+    }
+
+    /// What this member knows now, for leasequery replies. `globals` are as for
+    /// [`MemberHandle::incomplete`].
+    pub fn knowledge(&self, globals: &Globals) -> Knowledge {
+        let (published, clocks) = (self.context.publication.load(), &self.context.clocks);
+        let known = published.standing.knowledge(clocks.boot(), clocks.wall(), globals.log_time);
+        match self.incomplete(globals) {
+            Some(_) => Knowledge { currency: Currency::Unreliable, ..known },
+            None => known,
+        }
+    }
+
+    /// The changes that reached this member late, for leasequeries by time.
+    pub fn late_changes(&self, now: Present) -> LateChanges {
+        self.context.publication.load().standing.late_changes(now)
     }
 }

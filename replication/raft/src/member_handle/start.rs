@@ -139,6 +139,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
             session: found.session,
             authority: found.clocks.and_then(|stored| stored.authority),
             clock: found.clocks.map(|stored| stored.clock),
+            knowledge: found.knowledge,
             log_end: log.bounds().last.unwrap_or(0),
             assertion: found.assertion,
             replaced: found.replaced,

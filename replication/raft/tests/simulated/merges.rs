@@ -45,7 +45,7 @@ fn after_a_partition_a_lease_has_its_newest_line_and_its_true_transaction_time()
             for member in machines.iter().map(|machine| &machine.member) {
                 let binding = member.view().binding(lease).cloned().expect("it is leased");
                 assert_eq!(binding.relay_sub_option(1), Some(&[3][..]), "{binding:?}");
-                let ago = member.lease_time().seconds_since(binding.cltt);
+                let ago = member.lease_time().seconds_since(binding.cltt.log_time());
                 assert!((20..30).contains(&ago), "the last transaction was {ago} s ago");
                 let passed = member.lease_time().seconds_since(cut_at);
                 assert!(passed >= 40, "the log's time has advanced by only {passed} s");

@@ -12,7 +12,8 @@ use crate::limits::{
     LEASEQUERY_INPUT_LEN,
 };
 use crate::metrics::count_leasequeries;
-use replication_ledger::{BindingKey, LeasequeryDialect, LedgerView, PastUnreadable};
+use replication_ledger::{BindingKey, LeasequeryDialect, LedgerView, PastUnreadable, Present};
+use replication_member::LateChanges;
 use server_rules::leasequery::{
     CallTime, CloseReason, Connected, LeasequeryConnection, LeasequerySource, Next, TlsOffer,
 };
@@ -115,6 +116,10 @@ impl<A: LeasequeryBackend> LeasequerySource for BackendSource<'_, A> {
     fn past(&self, key: Option<&BindingKey>) -> Result<A::Past, PastUnreadable> {
         self.0.past(key)
     }
+
+    fn late_changes(&self, now: Present) -> LateChanges {
+        self.0.late_changes(now)
+    }
 }
 
 /// A connection that is being served.
@@ -155,7 +160,7 @@ impl<A: LeasequeryBackend> RequestorConnection<A> {
             certificate_checked: handshake,
             tls: slot.server.tls.as_ref().map_or(TlsOffer::Absent, LeasequeryTls::offer),
         };
-        let call_time = CallTime { now: slot.server.backend.now(), uptime: since };
+        let call_time = CallTime { knowledge: slot.server.knowledge(), uptime: since };
         let leasequery = LeasequeryConnection::new(connected, slot.server.me, call_time);
         let (applied, stopping) = (slot.server.applied.clone(), slot.server.stopping.clone());
         Ok(RequestorConnection {
@@ -203,7 +208,7 @@ impl<A: LeasequeryBackend> RequestorConnection<A> {
     }
 
     fn call_time(&self) -> CallTime {
-        CallTime { now: self.slot.server.backend.now(), uptime: self.began.elapsed() }
+        CallTime { knowledge: self.slot.server.knowledge(), uptime: self.began.elapsed() }
     }
 
     fn proceed(&mut self) -> Next {

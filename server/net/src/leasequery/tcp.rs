@@ -22,6 +22,7 @@ use crate::targets;
 use metrics::{counter, gauge};
 use parking_lot::Mutex;
 use replication_ledger::LedgerView;
+use replication_member::{Currency, Knowledge};
 use server_rules::leasequery::AnsweringMember;
 use std::io;
 use std::net::{IpAddr, SocketAddr, TcpListener as StdListener};
@@ -214,11 +215,15 @@ impl<A: LeasequeryBackend> LeasequeryServer<A> {
         }
     }
 
+    pub(super) fn knowledge(&self) -> Knowledge {
+        self.backend.with_view(|view| self.backend.knowledge(view.globals()))
+    }
+
     /// Takes a slot for a connection from this address.
     // [D-54] [B-52] The system has accepted the connection already. Beyond the limits it is closed
     // immediately. [Y-18] Both families share the limits.
     fn admit(self: &Arc<Self>, requestor: IpAddr) -> Result<ConnectionSlot<A>, ConnectionRefusal> {
-        if self.backend.with_view(|view| self.backend.is_incomplete(view.globals())) {
+        if self.knowledge().currency == Currency::Unreliable {
             return Err(ConnectionRefusal::DataIncomplete);
         }
         let (permitted, all_max, own_max) = self.backend.with_view(|view| {

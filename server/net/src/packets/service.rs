@@ -155,7 +155,7 @@ impl<P: LeaseBackend> Service<P> {
     /// Moves the messages of a batch into the table for relay coverage.
     pub(crate) fn note_paths(&self, messages: &mut Vec<PathMessage>) {
         if let Some(paths) = self.paths.as_ref().filter(|_| !messages.is_empty()) {
-            let (now, mut paths) = (self.backend.now(), paths.lock());
+            let (now, mut paths) = (self.backend.shared_time(), paths.lock());
             messages.drain(..).for_each(|message| paths.take(&message, now));
         }
     }
@@ -230,6 +230,7 @@ pub(crate) fn with_batch_context<P: LeaseBackend, R>(
             is_unconfirmed,
             is_late,
             now,
+            knowledge: service.backend.knowledge(view.globals()),
             serving,
             findings,
         };

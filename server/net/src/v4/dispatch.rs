@@ -7,7 +7,6 @@ use crate::backend::LeaseBackend;
 use crate::limits::PROBES_PER_MESSAGE_MAX;
 use crate::metrics::{ThreadCounters, count_probe};
 use crate::packets::local_address::LocalAddress;
-use crate::packets::origin::Purpose;
 use crate::packets::outbox::Datagram;
 use crate::packets::receive::BatchOutput;
 use crate::packets::second_decision::KeptDatagram;
@@ -223,11 +222,6 @@ fn process<P: LeaseBackend>(
     counters: &mut ThreadCounters<Dhcp4>,
 ) -> Result<MessageResult, DropReason> {
     let (message, is_new) = (parsed.message, datagram.passes == 0);
-    if Purpose::from(message_type) == Purpose::Leasequery
-        && service.backend.is_incomplete(context.view.globals())
-    {
-        return Err(DropReason::QueryDataIncomplete);
-    }
     let arrival = arrival(datagram, received_on, message, context);
     let to = |message_type, yiaddr, is_always_broadcast: bool| {
         let source_port = datagram.source.port();

@@ -13,7 +13,7 @@ use crate::packets::sockets::ReplyRoute;
 use crate::targets;
 use crate::v6::routes::ReceivedOn;
 use crate::v6::{Dhcp6, dhcpd_line};
-use replication_ledger::{LeasequeryKind, LedgerView, Octets, Prefix6};
+use replication_ledger::{LeasequeryKind, Octets, Prefix6};
 use replication_member::Observation;
 use server_rules::leasequery::v6::answer_datagram;
 use server_rules::v6::{
@@ -165,14 +165,11 @@ impl<P: LeaseBackend> Batch<'_, P> {
         context: &DecisionContext<'_, P::View<'_>>,
     ) -> Result<(), DropReason> {
         self.admit(parsed)?;
-        if self.service.backend.is_incomplete(context.view.globals()) {
-            return Err(DropReason::QueryDataIncomplete);
-        }
         let (packet, source, outbox) =
             (parsed.packet, parsed.arrival.source, &mut self.output.outbox);
         let start = outbox.octets.len();
         let answered =
-            answer_datagram(packet, source, context.view, context.now, &mut outbox.octets)?;
+            answer_datagram(packet, source, context.view, context.knowledge, &mut outbox.octets)?;
         outbox.post(
             start,
             self.received_on.route(datagram, packet),

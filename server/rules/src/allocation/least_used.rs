@@ -53,9 +53,9 @@ impl<V: LedgerView, F: Fn(LeaseKey, &Offers) -> bool> FreeSearch<'_, '_, V, F> {
         // The pool is read once for each resumption.
         let known = offers.downward_cursors.get(&pool).filter(|(at, _)| *at == resumed_at);
         let mut cursor = known.map(|(_, cursor)| *cursor).unwrap_or_else(|| {
-            let earlier = view
-                .bindings_in(pool)
-                .filter(|it| it.state == BindingState::Active && it.state_since <= resumed_at);
+            let earlier = view.bindings_in(pool).filter(|it| {
+                it.state == BindingState::Active && it.state_since.log_time() <= resumed_at
+            });
             earlier.max_by_key(|it| it.state_since).map_or(pool.last, |it| it.address.ip)
         });
         let mut found = None;

@@ -3,7 +3,7 @@
 //! Servers are read one after the other, so a difference may only be a message in flight. It counts
 //! when the server has still received nothing at a later reading.
 //!
-//! The times of messages are those of each server's lease clock, which lags by the delay of
+//! The times of messages are the cluster's wall time at each server, which lags by the delay of
 //! replication. So close times do not show which of two servers has missed the later clients.
 
 use super::log::is_obsolete;

@@ -12,7 +12,8 @@ mod tests;
 pub use comparison::{Coverage, PathState, Reach};
 pub use log::{Heard, PathChanges, PathCursor, PathLog};
 
-use replication_ledger::{VpnNumber, stable_hash_64};
+use crate::limits::PATH_EXPIRY_SECONDS;
+use replication_ledger::{Globals, PastTime, Timestamp, VpnNumber, stable_hash_64};
 use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
 
@@ -49,6 +50,24 @@ pub(crate) enum Step {
     Chosen,
     /// The client requests the offer of another server.
     PassedOver,
+}
+
+/// Converts the time of a client to wall time. It is that already from version 9.
+pub fn wall_time(at: Timestamp, globals: &Globals) -> Timestamp {
+    match globals.version >= PastTime::EXACT_SINCE {
+        true => at,
+        false => globals.wall_clock.time_of(PastTime::at(at)),
+    }
+}
+
+/// Returns the present time for [`PathLog::expire`] and [`Coverage::expire`].
+// [AV-T1] No wall clock deletes anything.
+pub fn expiry_time(globals: &Globals) -> Timestamp {
+    let now = globals.log_time.at;
+    if globals.version < PastTime::EXACT_SINCE {
+        return now;
+    }
+    globals.wall_clock.earliest_within(PATH_EXPIRY_SECONDS, now).plus_seconds(PATH_EXPIRY_SECONDS)
 }
 
 pub(crate) fn client_hash(identifier: &[u8]) -> u32 {

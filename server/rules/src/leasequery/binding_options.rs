@@ -15,7 +15,7 @@
 use crate::policy::granted_times::GrantedTimes;
 use crate::policy::parameters::Parameters;
 use replication_ledger::{
-    Binding, BindingState, DraftNumbers, LeasequerySettings, Settings, Timestamp,
+    Binding, BindingState, DraftNumbers, LeasequerySettings, Present, Settings, Timestamp,
 };
 use server_wire::{CodePoints, MessageWriter, OptionCode, OptionSet};
 
@@ -93,7 +93,8 @@ pub(crate) struct BindingOptions<'a> {
     /// The binding.
     pub(crate) binding: &'a Binding,
     /// The moment of answering.
-    pub(crate) now: Timestamp,
+    now: Present,
+    last_transaction: Timestamp,
     /// The options that may be written.
     permitted: PermittedOptions,
     ends: Ends,
@@ -110,8 +111,8 @@ impl<'a> BindingOptions<'a> {
         settings: &'a Settings,
         permitted: PermittedOptions,
         ends: Ends,
-        binding: &'a Binding,
-        now: Timestamp,
+        (binding, last_transaction): (&'a Binding, Timestamp),
+        now: Present,
     ) -> BindingOptions<'a> {
         let parameters = settings.subnet_of(binding.address).map(|subnet| {
             let reservation = subnet.reservation_of(binding.address.ip);
@@ -119,12 +120,17 @@ impl<'a> BindingOptions<'a> {
             let vendor_class = Some(binding.details.vendor_class_identifier());
             Parameters::new(vendor_class, settings, subnet, reservation, binding.address.ip)
         });
-        BindingOptions { binding, now, permitted, ends, parameters }
+        BindingOptions { binding, now, last_transaction, permitted, ends, parameters }
     }
 
     /// True if the lease still runs.
     pub(crate) fn is_leased(&self) -> bool {
-        is_leased(self.binding, self.now)
+        is_leased(self.binding, self.now.lease)
+    }
+
+    /// The seconds since the client's last transaction.
+    pub(crate) fn age_seconds(&self) -> u32 {
+        self.now.wall.seconds_since(self.last_transaction)
     }
 
     /// Returns the seconds until T1 or T2. `None` if that time has passed, there is no lease, or
@@ -135,14 +141,14 @@ impl<'a> BindingOptions<'a> {
         let times = &self.parameters.as_ref().filter(|_| self.is_leased())?.subnet.lease;
         let granted_times = GrantedTimes::new(
             times,
-            binding.until.lease_seconds_left(binding.cltt),
+            binding.until.lease_seconds_left(binding.cltt.log_time()),
             &binding.client,
         );
         let after = match code {
             OptionCode::RENEWAL_TIME => granted_times.renewal_seconds?,
             _ => granted_times.rebinding_seconds?,
         };
-        let left = binding.cltt.plus_seconds(after).seconds_since(self.now);
+        let left = binding.cltt.log_time().plus_seconds(after).seconds_since(self.now.lease);
         (left > 0).then_some(left)
     }
 
@@ -154,12 +160,12 @@ impl<'a> BindingOptions<'a> {
         let has_end = match (self.ends, binding.state) {
             (_, BindingState::Active) => self.is_leased(),
             // The quarantine of an address that a client found in use.
-            (Ends::OfStates, BindingState::Declined) => binding.until > self.now,
+            (Ends::OfStates, BindingState::Declined) => binding.until > self.now.lease,
             _ => false,
         };
         has_end.then(|| match binding.state {
-            BindingState::Active => binding.until.lease_seconds_left(self.now),
-            _ => binding.until.seconds_since(self.now),
+            BindingState::Active => binding.until.lease_seconds_left(self.now.lease),
+            _ => binding.until.seconds_since(self.now.lease),
         })
     }
 }
@@ -183,7 +189,7 @@ pub(crate) fn write_option<'b>(
         OptionCode::IP_ADDRESS_LEASE_TIME => options.state_left(),
         OptionCode::RENEWAL_TIME | OptionCode::REBINDING_TIME => options.time_left(code),
         // The value is the number of seconds before now.
-        OptionCode::CLIENT_LAST_TRANSACTION_TIME => Some(options.now.seconds_since(binding.cltt)),
+        OptionCode::CLIENT_LAST_TRANSACTION_TIME => Some(options.age_seconds()),
         // A client without an identifier has no such option.
         OptionCode::CLIENT_IDENTIFIER => {
             return write_if_any(writer, code, binding.client.identifier().unwrap_or_default());
@@ -257,10 +263,11 @@ mod tests {
         let address = fixture.obtain(1);
         let mut binding = fixture.table.binding(at(address)).expect("promised").clone();
         binding.state = state;
-        (binding.cltt, binding.until) = (NOW, NOW.lease_end(100));
+        (binding.cltt, binding.until) = (replication_ledger::PastTime::at(NOW), NOW.lease_end(100));
         let settings = fixture::settings();
         let permitted = PermittedOptions::from_settings(&settings.leasequery);
-        let options = BindingOptions::new(&settings, permitted, ends, &binding, NOW);
+        let options =
+            BindingOptions::new(&settings, permitted, ends, (&binding, NOW), Present::at(NOW));
         let mut octets = Vec::new();
         let mut writer = MessageWriter::new(&mut octets, 0);
         OF_THE_LEASE.into_iter().for_each(|code| write_option(&mut writer, &options, code));

@@ -18,13 +18,15 @@
 //!
 //! A query changes nothing, and gets only a shared reference to the ledger. Of earlier queries,
 //! only the counters of a [`ReplayGuard`] are remembered. Every member answers from what it has
-//! applied, in every mode and for every client. Client buckets do not count here [AV-Q7].
+//! applied, in every mode and for every client. Client buckets do not count here [AV-Q7]. Its
+//! [`Knowledge`](replication_member::Knowledge) has the time, and decides whether it may deny a lease.
 
 mod binding_options;
 mod query;
 mod scope;
 mod select;
 pub(crate) mod tcp;
+mod times;
 mod udp;
 pub mod v6;
 
@@ -40,5 +42,7 @@ pub use udp::authentication::{AuthenticationFault, ReplayGuard, authenticate};
 pub(crate) use udp::decide;
 pub use udp::{AnswerPlan, UdpDialect, encode};
 
+#[cfg(test)]
+mod knowledge_tests;
 #[cfg(test)]
 mod vpn_tests;

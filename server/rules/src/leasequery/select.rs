@@ -6,9 +6,10 @@ use crate::limits::ASSOCIATED_MAX;
 use crate::network_index::NetworkIndex;
 use crate::records::recent;
 use replication_ledger::{
-    Binding, Host, HostKey, LedgerView, Reservation, Reserved, Settings, Subnet, Timestamp,
-    VpnAddress, VpnNumber,
+    Binding, Host, HostKey, LedgerView, PastTime, Reservation, Reserved, Settings, Subnet,
+    Timestamp, VpnAddress, VpnNumber,
 };
+use replication_member::Gaps;
 
 /// Finds the answer of RFC 4388 and RFC 6148 at this time, in one VPN. It has present leases.
 // [Q-16] [L-04] This only reads. Even the client-last-transaction-time stays the same.
@@ -69,6 +70,24 @@ pub(crate) fn select_last<'v, V: LedgerView>(
             (None, _) => Finding::Unknown,
         },
     }
+}
+
+/// True if the member can stand by a finding, although it has these gaps.
+// [AV-I6] Every finding except a running lease tells the requestor that there is none.
+pub(crate) fn is_certain(
+    finding: &Finding<'_>,
+    view: &impl LedgerView,
+    (query, vpn): (&UdpQuery<'_>, VpnNumber),
+    gaps: Gaps,
+) -> bool {
+    if !gaps.may_lack_leases() || matches!(finding, Finding::Active(_)) {
+        return true;
+    }
+    let last = match query {
+        UdpQuery::Address(ip) => view.binding(VpnAddress { vpn, ip: *ip }),
+        _ => newest(view, query, |binding| binding.address.vpn == vpn).map(|found| found.binding),
+    };
+    gaps.may_deny(last)
 }
 
 fn by_address<V: LedgerView>(view: &V, address: VpnAddress, now: Timestamp) -> Finding<'_> {
@@ -133,7 +152,7 @@ fn newest_of<'v, 'r, V: LedgerView>(
     let mut found = counting.map(|binding| (binding.cltt, binding.address));
     let first = found.next()?;
     // Nearly every client has one address. Then no memory is allocated.
-    let mut several: Vec<(Timestamp, VpnAddress)> = found.collect();
+    let mut several: Vec<(PastTime, VpnAddress)> = found.collect();
     if !several.is_empty() {
         several.push(first);
         several.sort_unstable_by(|one, other| other.cmp(one));

@@ -292,6 +292,7 @@ impl Fixture6 {
                 is_unconfirmed,
                 is_late,
                 now,
+                knowledge: replication_member::Knowledge::complete(now),
                 serving,
                 findings,
             },

@@ -508,10 +508,11 @@ table! {
         "The query uses a leasequery dialect (the RFC or the pre-standard draft version of the \
          protocol) that is disabled on this server. To accept such queries, add the dialect to \
          `leasequery.dialects`.";
-    /// This member knows that its ledger lacks leases.
+    /// This member may lack the lease, or its data cannot be trusted.
     QueryDataIncomplete => "query_data_incomplete",
-        "The member is rebuilding a damaged database or has just joined the cluster. It will \
-         answer leasequeries once it has caught up. Until then, query another server.";
+        "The server may lack the lease, so it does not reply that there is none. It is not \
+         serving clients, is rebuilding or copying its database, or has lost leases in a restore \
+         or recovery. Check `leasehold status`, and query the other servers.";
     /// One requestor sent too many leasequeries, and others wait.
     QueryFlood => "query_flood",
         "This requestor is sending so many leasequeries that other requestors are being delayed, \

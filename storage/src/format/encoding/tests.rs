@@ -83,7 +83,7 @@ pub(crate) fn globals() -> Globals {
         client: ClientKey::from_hardware(&hardware),
         hardware,
         until: Timestamp(5),
-        cltt: Timestamp(6),
+        cltt: replication_ledger::PastTime::at(Timestamp(6)),
         committed: None,
         ipv6: None,
     };

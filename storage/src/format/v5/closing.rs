@@ -2,7 +2,7 @@
 
 use super::bytes::records::{JournalRecord, Stamp};
 use super::replay::Ledger;
-use replication_ledger::{MemberId, Ownership, Timestamp};
+use replication_ledger::{MemberId, Ownership, PastTime, Timestamp};
 
 impl Ledger {
     /// Merges the journals of the members as one more log entry. Returns the number of records that
@@ -54,7 +54,7 @@ impl Ledger {
         let stop = self.stamp.earliest;
         for binding in self.bindings.values_mut() {
             for time in [&mut binding.cltt, &mut binding.state_since] {
-                *time = stop.min(*time);
+                *time = PastTime::at(stop).min(*time);
             }
             binding.held_since = binding.held_since.not_after(stop);
         }

@@ -77,7 +77,7 @@ impl<T: LedgerTable> Applying<'_, T> {
                 self.lease_ended(held.address);
                 return None;
             }
-            Some(span) => span.begin.max(clock.wall_of(held.cltt)),
+            Some(span) => span.begin.max(clock.recorded_time_of(held.cltt)),
         };
         let former = Holding { end, ..Holding::of(held, held.until, clock) };
         self.table.record_event(Event::LeaseEnded(former, LeaseEnd::Moved));
@@ -94,7 +94,7 @@ impl<T: LedgerTable> Applying<'_, T> {
         let is_last = |held: &&Binding| {
             held.until <= self.now
                 && held.cltt <= arrived.cltt
-                && clock.wall_of(held.cltt) <= span.last.plus_millis(TOLERANCE_MILLIS)
+                && clock.recorded_time_of(held.cltt) <= span.last.plus_millis(TOLERANCE_MILLIS)
         };
         let held = known.filter(|known| known.has_open_holding() && arrived.is_of(known));
         // A holding that goes on does not cover the record: an earlier release may still end it.
@@ -102,7 +102,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             self.keep_holding(arrived, span.end);
             return Merged::History;
         };
-        let end = span.end.max(clock.wall_of(held.cltt));
+        let end = span.end.max(clock.recorded_time_of(held.cltt));
         self.keep_uncovered(arrived, span, &held);
         let is_declined = arrived.record.kind == JournalKind::Decline;
         let why = if is_declined { LeaseEnd::Declined } else { LeaseEnd::Released };
@@ -152,7 +152,8 @@ impl<T: LedgerTable> Applying<'_, T> {
             // The client may have returned to the committed line. Its last transaction there is the
             // only known bound for that move.
             let has_returned = globals.version >= TRUE_CLTT_SINCE && begin < span.last;
-            let left = if has_returned { globals.wall_clock.wall_of(held.cltt) } else { begin };
+            let left =
+                if has_returned { globals.wall_clock.recorded_time_of(held.cltt) } else { begin };
             self.keep_holding(arrived, left.clamp(span.last, span.end));
         } else if span.begin.plus_millis(TOLERANCE_MILLIS) < begin {
             self.keep_holding(arrived, begin.min(span.end));

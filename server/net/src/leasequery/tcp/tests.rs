@@ -9,7 +9,7 @@ use replication_ledger::{
     PastUnreadable, PastView, Prefix, ReferencePast, ReferenceTable, RequestorSettings, Settings,
     Subnet, Timestamp, VpnAddress, view::contract,
 };
-use replication_member::{Mode, Observation, RepeatFacts};
+use replication_member::{Knowledge, LateChanges, Mode, Observation, RepeatFacts};
 use replication_raft::ChangeListener;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
@@ -111,6 +111,10 @@ impl LeaseBackend for Ledger {
         NOW
     }
 
+    fn knowledge(&self, globals: &replication_ledger::Globals) -> Knowledge {
+        Knowledge::complete(self.now().max(globals.log_time.at))
+    }
+
     fn decrypt(&self, secrets: &[LeasequerySecret]) -> Vec<LeasequerySecret> {
         secrets.to_vec()
     }
@@ -121,6 +125,10 @@ impl LeasequeryBackend for Ledger {
 
     fn past(&self, _: Option<&BindingKey>) -> Result<Past, PastUnreadable> {
         Ok(Past { table: self.table.read().past(), _held: Arc::clone(&self.snapshots) })
+    }
+
+    fn late_changes(&self, _: replication_ledger::Present) -> LateChanges {
+        LateChanges::default()
     }
 
     fn on_applied(&self, listener: ChangeListener) {

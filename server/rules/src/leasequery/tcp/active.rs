@@ -7,8 +7,8 @@
 //!
 //! An answer may begin with a catch-up. It reads up to the log index at which the query arrived,
 //! and sends the bindings that changed since the requested time. Later changes are all sent. The
-//! bindings themselves have the times of their last change, so there is no separate history. The
-//! catch-up reaches back as far as is configured, so that all members answer alike. The rules are
+//! bindings themselves have the times of their last change, so there is no separate history; the
+//! member only remembers which changes reached it late. The catch-up reaches back as far as is configured, so that all members answer alike. The rules are
 //! those of group A in `docs/reference/rules.md`, sections 6.2 to 6.5.
 //!
 //! The clocks of members differ by up to the configured margin, and a commit takes some time. So a
@@ -19,11 +19,14 @@ use super::active_rfc7724::write_status;
 use super::bulk::query::Now;
 use super::bulk::rfc6926::{about, base_time};
 use super::cursor::Found;
-use super::dhcp_state::{AddressState, state_since, state_while_free};
+use super::dhcp_state::{AddressState, state_while_free};
 use super::message_writer::{AnswerContext, AnswerTemplate};
+use crate::leasequery::binding_options::is_leased;
 use crate::leasequery::scope::Scope;
+use crate::leasequery::times::Changes;
 use crate::leasequery::v6::stream::Stream;
 use replication_ledger::{Binding, LeaseKey, LedgerView, Timestamp};
+use replication_member::{Gaps, LateChanges};
 use server_wire::{StatusCode, v6};
 use std::time::Duration;
 
@@ -48,20 +51,25 @@ pub(crate) enum Follower {
     V6(Stream),
 }
 
-#[derive(Clone, Copy, Debug)]
+impl Follower {
+    fn gaps(&self, (view, now): (&impl LedgerView, Now)) -> Gaps {
+        now.knowledge.gaps(view.globals(), matches!(self, Follower::V6(_)))
+    }
+}
+
+#[derive(Debug)]
 struct CatchUp {
     /// The log index at which the query arrived.
     until: u64,
-    /// The catch-up sends bindings that changed at this time or later.
-    from: Timestamp,
+    /// The bindings that the catch-up sends.
+    changes: Changes,
 }
 
 impl ActiveQuery {
-    /// Starts the answer. If the history does not reach back to query-start-time, writes
-    /// DataMissing.
+    /// Starts the answer. If a catch-up from query-start-time may be incomplete, writes DataMissing.
     pub(crate) fn begin<V: LedgerView>(
         follower: Follower,
-        start: Option<u32>,
+        start: Option<(u32, &LateChanges)>,
         (view, now): (&V, Now),
         uptime: Duration,
         out: &mut Vec<u8>,
@@ -69,22 +77,28 @@ impl ActiveQuery {
         let applied = view.globals().applied_index;
         let after = (applied, LeaseKey::LAST);
         let mut query = ActiveQuery { follower, after, catch_up: None, last_sent_at: uptime };
-        if let Some(seconds) = start {
+        if let Some((seconds, late)) = start {
             let settings = &view.globals().settings;
             let history = u64::from(settings.leasequery.active.history_seconds);
             // The configuration limits how far the catch-up reaches back.
-            if u64::from(seconds) < now.time.seconds().saturating_sub(history) {
+            let is_too_old = u64::from(seconds) < now.time().wall.seconds().saturating_sub(history);
+            // [AV-I6] Journal records have no place in the order of changes before their merge.
+            let may_lack_changes =
+                now.knowledge.has_journal || query.follower.gaps((view, now)).may_lack_leases();
+            if is_too_old || may_lack_changes {
                 // [A-27] [Y-28] There is no catch-up. Only changes from now on are sent.
                 query.remark(out, (view, now), uptime, StatusCode::DataMissing, "");
                 return query;
             }
             let from = u64::from(seconds).saturating_sub(u64::from(settings.margin_seconds));
             query.after = (0, LeaseKey::FIRST);
-            query.catch_up = Some(CatchUp { until: applied, from: Timestamp::from_seconds(from) });
+            let times = Timestamp::from_seconds(from)..=Timestamp::NEVER;
+            let changes = Changes::between(times, late, view, now.time());
+            query.catch_up = Some(CatchUp { until: applied, changes });
         }
         // [Y-26] The requestor learns at once that its query was accepted.
         if let Follower::V6(stream) = &mut query.follower {
-            stream.remark(out, now.time, None);
+            stream.remark(out, now.time().wall, None);
         }
         query
     }
@@ -108,10 +122,13 @@ impl ActiveQuery {
         out: &mut Vec<u8>,
         len_max: usize,
     ) -> (bool, u64) {
-        let context = AnswerContext::new(view, now.me, base_time(now.time));
+        let context = AnswerContext::new(view, now.me, base_time(now.time()));
+        // The ends that a member receives while it catches up are committed, so they are sent.
+        let gaps = self.follower.gaps((view, now)).permanent();
         let (mut looked_at, mut sent) = (0, 0);
         for binding in view.bindings_changed_after(self.after) {
-            if self.catch_up.is_some_and(|catch_up| binding.changed_index > catch_up.until) {
+            if self.catch_up.as_ref().is_some_and(|catch_up| binding.changed_index > catch_up.until)
+            {
                 self.finish_catch_up((view, now), uptime, out);
             }
             if looked_at == STEP_LEN || out.len() >= len_max {
@@ -119,7 +136,7 @@ impl ActiveQuery {
             }
             looked_at += 1;
             self.after = (binding.changed_index, binding.address);
-            let written = self.report(out, (view, now), &context, binding);
+            let written = self.report(out, (view, now), &context, gaps, binding);
             if written > 0 {
                 self.last_sent_at = uptime;
             }
@@ -134,17 +151,19 @@ impl ActiveQuery {
         &mut self,
         out: &mut Vec<u8>,
         (view, now): (&V, Now),
-        context: &AnswerContext<'_>,
+        context: &AnswerContext<'_, impl LedgerView>,
+        gaps: Gaps,
         binding: &Binding,
     ) -> u64 {
         // These are all bindings that changed since then.
         let is_news = |binding: &Binding| {
-            self.catch_up.is_none_or(|catch_up| {
-                binding.cltt.max(state_since(binding, context.now)) >= catch_up.from
-            })
+            let catch_up = self.catch_up.as_ref();
+            catch_up.is_none_or(|catch_up| catch_up.changes.include(binding, view, context.now))
         };
+        // [AV-I6] The expiry of a lease whose renewal may be lost is not reported.
+        let is_known = is_leased(binding, context.now.lease) || gaps.may_deny(Some(binding));
         match &mut self.follower {
-            _ if !is_news(binding) => 0,
+            _ if !is_known || !is_news(binding) => 0,
             Follower::V4 { scope, .. }
                 if !binding.is_ipv4() || !scope.holds(binding.address.vpn) =>
             {
@@ -154,7 +173,8 @@ impl ActiveQuery {
                 let free =
                     state_while_free(view.globals().ownership.of(binding.address), now.me.id);
                 // Only the present state is sent, and none of the states in between.
-                let state = AddressState::from_binding(Some(binding), free, now.me.id, context.now);
+                let state =
+                    AddressState::from_binding(Some(binding), free, now.me.id, context.now.lease);
                 // The message is the same as in the answer to a bulk query. Ended
                 // leases are sent, too.
                 let found = Found { address: binding.address, binding: Some(binding), free };
@@ -162,7 +182,7 @@ impl ActiveQuery {
                 1
             }
             // One entry changes all leases of a client, which are sent together.
-            Follower::V6(stream) => stream.report(out, (view, now.time), binding, |other| {
+            Follower::V6(stream) => stream.report(out, (view, now.time()), binding, |other| {
                 other.changed_index == binding.changed_index && is_news(other)
             }),
         }
@@ -218,18 +238,23 @@ impl ActiveQuery {
         self.last_sent_at = uptime;
         match &mut self.follower {
             Follower::V4 { template, is_first, .. } => {
-                let context = AnswerContext::new(view, now.me, base_time(now.time));
+                let context = AnswerContext::new(view, now.me, base_time(now.time()));
                 write_status(out, template, &context, std::mem::take(is_first), (code, message));
             }
             Follower::V6(stream) => match code {
-                StatusCode::ConnectionActive => stream.remark(out, now.time, None),
+                StatusCode::ConnectionActive => stream.remark(out, now.time().wall, None),
                 StatusCode::DataMissing => {
-                    stream.remark(out, now.time, Some(v6::StatusCode::DATA_MISSING))
+                    stream.remark(out, now.time().wall, Some(v6::StatusCode::DATA_MISSING))
                 }
                 StatusCode::CatchUpComplete => {
-                    stream.remark(out, now.time, Some(v6::StatusCode::CATCH_UP_COMPLETE))
+                    stream.remark(out, now.time().wall, Some(v6::StatusCode::CATCH_UP_COMPLETE))
                 }
-                _ => stream.replies.fail(out, now.time, v6::StatusCode::QUERY_TERMINATED, message),
+                _ => stream.replies.fail(
+                    out,
+                    now.time().wall,
+                    v6::StatusCode::QUERY_TERMINATED,
+                    message,
+                ),
             },
         }
     }

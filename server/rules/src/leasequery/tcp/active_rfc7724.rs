@@ -5,7 +5,7 @@ use super::bulk::rfc6926::{heading, status};
 use super::message_writer::{AnswerContext, AnswerTemplate, Remark};
 use crate::leasequery::query::hardware_key;
 use crate::leasequery::scope::Scope;
-use replication_ledger::ActiveLeasequerySettings;
+use replication_ledger::{ActiveLeasequerySettings, LedgerView};
 use server_wire::{Message, MessageType, OptionCode, StatusCode};
 
 /// The reason why a DHCPACTIVELEASEQUERY is refused: the status code and the text of the reply.
@@ -90,7 +90,7 @@ pub(crate) fn read(message: &Message<'_>) -> Result<ActiveRequest, ActiveQueryEr
 pub(crate) fn write_status(
     out: &mut Vec<u8>,
     template: &AnswerTemplate,
-    context: &AnswerContext<'_>,
+    context: &AnswerContext<'_, impl LedgerView>,
     is_first: bool,
     (code, message): (StatusCode, &str),
 ) {
@@ -109,7 +109,7 @@ pub(crate) fn write_status(
 pub(crate) fn write_tls(
     out: &mut Vec<u8>,
     template: &AnswerTemplate,
-    context: &AnswerContext<'_>,
+    context: &AnswerContext<'_, impl LedgerView>,
     is_accepted: bool,
 ) {
     // Without a status, TLS may start. This status refuses it.

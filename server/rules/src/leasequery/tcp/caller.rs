@@ -1,7 +1,7 @@
 //! Types for the caller of a [`LeasequeryConnection`](crate::leasequery::LeasequeryConnection): the
 //! start of a connection, what it waits for, and why it ends.
 
-use replication_ledger::Timestamp;
+use replication_member::Knowledge;
 use server_wire::FrameError;
 use std::net::IpAddr;
 use std::time::Duration;
@@ -38,11 +38,11 @@ pub enum TlsOffer {
     Required,
 }
 
-/// The time of a call, by two clocks.
+/// The moment of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CallTime {
-    /// The time of day, for the times in messages.
-    pub now: Timestamp,
+    /// The time for messages, and what the member may lack.
+    pub knowledge: Knowledge,
     /// The time since a fixed moment, for timeouts. It is never set back.
     pub uptime: Duration,
 }
@@ -97,6 +97,8 @@ pub enum CloseReason {
     EndOfStream,
     /// The server stops.
     ShutDown,
+    /// The server's data can no longer be trusted.
+    DataIncomplete,
 }
 
 impl CloseReason {
@@ -115,6 +117,7 @@ impl CloseReason {
             CloseReason::Failed => "failed",
             CloseReason::EndOfStream => "end_of_stream",
             CloseReason::ShutDown => "shut_down",
+            CloseReason::DataIncomplete => "data_incomplete",
         }
     }
 
@@ -122,6 +125,7 @@ impl CloseReason {
     pub(crate) const fn explanation(self) -> &'static str {
         match self {
             CloseReason::ShutDown => "the server is shutting down",
+            CloseReason::DataIncomplete => "this server's lease database is not reliable",
             CloseReason::DuplicateXid => "two queries have the same transaction ID",
             CloseReason::Failed => "another reply on this connection failed",
             CloseReason::NotPermitted => "this requestor is no longer permitted",

@@ -29,11 +29,15 @@ use super::requestor_rights::RequestorRights;
 use super::running_query::RunningQuery;
 use super::source::LeasequerySource;
 use super::timeouts::ConnectionTimeouts;
-use crate::limits::TURNS_MAX;
+use crate::limits::{LEASEQUERY_RETURN_WAIT, TURNS_MAX};
 use replication_ledger::{
     LeasequeryDialect, LeasequeryKind, LeasequerySettings, LedgerView, PastView,
 };
+use replication_member::Currency;
 use std::time::Duration;
+
+/// The interval at which a waiting query checks whether the member serves.
+const RETURN_POLL: Duration = Duration::from_millis(50);
 
 /// One leasequery connection.
 #[derive(Debug)]
@@ -53,6 +57,8 @@ pub struct LeasequeryConnection<P> {
     is_ended: bool,
     is_shutting_down: bool,
     closed: Option<CloseReason>,
+    /// The uptime until which queries wait for a member that does not serve.
+    waits_until: Duration,
     timeouts: ConnectionTimeouts,
     counts: QueryCounts,
 }
@@ -88,6 +94,7 @@ impl<P: PastView> LeasequeryConnection<P> {
             is_ended: false,
             is_shutting_down: false,
             closed: None,
+            waits_until: call_time.uptime + LEASEQUERY_RETURN_WAIT,
             timeouts: ConnectionTimeouts::new(call_time.uptime),
             counts: QueryCounts::default(),
         }
@@ -160,7 +167,7 @@ impl<P: PastView> LeasequeryConnection<P> {
         out: &mut Vec<u8>,
         len_max: usize,
     ) -> Next {
-        let now = Now { me: self.me, time: call_time.now };
+        let now = Now { me: self.me, knowledge: call_time.knowledge };
         // Without any room, an answer would never end.
         let len_max = out.len().saturating_add(len_max.max(1));
         let call = Call { source, now, uptime: call_time.uptime, len_max };
@@ -171,8 +178,19 @@ impl<P: PastView> LeasequeryConnection<P> {
         match self.closed {
             Some(reason) => Next::Close(reason),
             None if self.awaits_tls => Next::StartTls,
+            None if self.awaits_return(&call) => {
+                Next::Wait { until: Some(call.uptime + RETURN_POLL), for_changes: false }
+            }
             None => self.rest(&call, out),
         }
+    }
+
+    /// True while the first query waits for a member that may serve in a moment. Requestors reconnect
+    /// as soon as a server has restarted, and would otherwise get an incomplete answer each time.
+    fn awaits_return<S>(&self, call: &Call<'_, S>) -> bool {
+        call.now.knowledge.currency == Currency::Behind
+            && call.uptime < self.waits_until
+            && self.is_unused()
     }
 
     /// Reads the settings again if they have changed.
@@ -194,7 +212,10 @@ impl<P: PastView> LeasequeryConnection<P> {
         if self.is_shutting_down {
             return self.abort(call, out, CloseReason::ShutDown);
         }
-        if self.awaits_tls {
+        if call.now.knowledge.currency == Currency::Unreliable {
+            return self.abort(call, out, CloseReason::DataIncomplete);
+        }
+        if self.awaits_tls || self.awaits_return(call) {
             return;
         }
         if let Some(dialect) = self.rights.dialect {

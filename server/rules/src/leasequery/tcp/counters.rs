@@ -76,7 +76,7 @@ impl From<Failure> for QueryResult {
             Failure::UnknownQueryType => QueryResult::UnknownQueryType,
             Failure::Malformed | Failure::SeveralKeys => QueryResult::Malformed,
             Failure::NotAllowed => QueryResult::NotAllowed,
-            Failure::Terminated => QueryResult::Terminated,
+            Failure::Incomplete | Failure::Terminated => QueryResult::Terminated,
         }
     }
 }

@@ -9,8 +9,6 @@ use server_wire::DhcpState;
 pub(crate) struct AddressState {
     /// The value of option 156.
     pub(crate) dhcp_state: DhcpState,
-    /// The time at which that state began. `None` for an address that was never leased.
-    pub(crate) since: Option<Timestamp>,
     /// True if another member made the newest change.
     pub(crate) is_remote: bool,
 }
@@ -25,7 +23,7 @@ impl AddressState {
         now: Timestamp,
     ) -> AddressState {
         let Some(binding) = binding else {
-            return AddressState { dhcp_state: free, since: None, is_remote: false };
+            return AddressState { dhcp_state: free, is_remote: false };
         };
         // [B-40] This is the closest of the eight states. The quarantine after a decline is
         // ABANDONED.
@@ -37,17 +35,9 @@ impl AddressState {
             BindingState::Reset => DhcpState::Reset,
             BindingState::Free => free,
         };
-        let since = state_since(binding, now);
         // [B-37] Another member made the promise.
-        AddressState { dhcp_state, since: Some(since), is_remote: binding.promised_by != me }
+        AddressState { dhcp_state, is_remote: binding.promised_by != me }
     }
-}
-
-/// Returns the time at which the state of a binding began.
-pub(crate) fn state_since(binding: &Binding, now: Timestamp) -> Timestamp {
-    // The lease has ended, and its end is not committed yet. So the state began at that end.
-    let has_run_out = binding.state == BindingState::Active && !is_leased(binding, now);
-    if has_run_out { binding.until } else { binding.state_since }
 }
 
 /// Returns the state of an address that no client has.
@@ -73,34 +63,31 @@ mod tests {
     #[test]
     fn every_state_of_a_binding_has_its_dhcp_state() {
         let now = Timestamp::from_seconds(1000);
-        let check = |state, until: u64, expected: (DhcpState, u64)| {
+        let check = |state, until: u64, expected: DhcpState| {
             let binding = Binding {
                 state,
-                state_since: Timestamp::from_seconds(100),
-                held_since: replication_ledger::HeldSince::at(Timestamp::from_seconds(100)),
                 until: Timestamp::from_seconds(until),
                 promised_by: MemberId(1),
                 ..contract::sample()
             };
             let found =
                 AddressState::from_binding(Some(&binding), DhcpState::Remote, MemberId(1), now);
-            let since = found.since.expect("it has a record").seconds();
-            assert_eq!((found.dhcp_state, since), expected, "{state}");
+            assert_eq!(found.dhcp_state, expected, "{state}");
             assert!(!found.is_remote);
             assert!(
                 AddressState::from_binding(Some(&binding), found.dhcp_state, MemberId(2), now)
                     .is_remote
             );
         };
-        check(BindingState::Active, 1001, (DhcpState::Active, 100));
-        check(BindingState::Active, 900, (DhcpState::Expired, 900));
-        check(BindingState::Expired, 900, (DhcpState::Expired, 100));
-        check(BindingState::Released, 1001, (DhcpState::Released, 100));
-        check(BindingState::Declined, 1001, (DhcpState::Abandoned, 100));
-        check(BindingState::Reset, 900, (DhcpState::Reset, 100));
-        check(BindingState::Free, 900, (DhcpState::Remote, 100));
+        check(BindingState::Active, 1001, DhcpState::Active);
+        check(BindingState::Active, 900, DhcpState::Expired);
+        check(BindingState::Expired, 900, DhcpState::Expired);
+        check(BindingState::Released, 1001, DhcpState::Released);
+        check(BindingState::Declined, 1001, DhcpState::Abandoned);
+        check(BindingState::Reset, 900, DhcpState::Reset);
+        check(BindingState::Free, 900, DhcpState::Remote);
         let never = AddressState::from_binding(None, DhcpState::Available, MemberId(1), now);
-        assert_eq!((never.dhcp_state, never.since), (DhcpState::Available, None));
+        assert_eq!(never.dhcp_state, DhcpState::Available);
     }
 
     // proves [B-41]

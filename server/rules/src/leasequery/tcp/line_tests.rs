@@ -6,8 +6,9 @@ use crate::leasequery::{
 };
 use replication_ledger::{
     Binding, BindingKey, LeasequeryDialect, LeasequerySettings, LedgerTable, MemberId,
-    PastUnreadable, PastView, ReferencePast, ReferenceTable, VpnAddress,
+    PastUnreadable, PastView, Present, ReferencePast, ReferenceTable, VpnAddress,
 };
+use replication_member::LateChanges;
 use server_wire::{Framer, Framing, Header, MESSAGE_LEN_MAX, Message, MessageType, OptionCode};
 use std::cell::{Cell, RefCell};
 use std::net::{IpAddr, Ipv4Addr};
@@ -18,6 +19,7 @@ use std::time::Duration;
 /// The source of all answers: a ledger whose snapshot is a copy.
 pub(crate) struct Ledger {
     pub(crate) fixture: RefCell<Fixture>,
+    pub(crate) late: LateChanges,
     /// True if the disk has failed.
     pub(crate) lost: Arc<AtomicBool>,
     /// The number of reads of the present ledger.
@@ -46,6 +48,10 @@ impl LeasequerySource for Ledger {
         copied.past()?;
         self.pasts.set(self.pasts.get() + 1);
         Ok(copied)
+    }
+
+    fn late_changes(&self, _: Present) -> LateChanges {
+        self.late.clone()
     }
 }
 
@@ -155,9 +161,10 @@ impl Line {
 
     pub(crate) fn with(dialect: LeasequeryDialect, fixture: Fixture, connected: Connected) -> Line {
         let me = AnsweringMember { id: MemberId(1), server_identifier: OUR_ID };
-        let call_time = CallTime { now: fixture.now, uptime: Duration::ZERO };
+        let call_time = CallTime { knowledge: fixture.knowledge(), uptime: Duration::ZERO };
         let ledger = Ledger {
             fixture: RefCell::new(fixture),
+            late: LateChanges::default(),
             lost: Arc::default(),
             looks: Cell::default(),
             pasts: Cell::default(),
@@ -190,7 +197,7 @@ impl Line {
     }
 
     pub(crate) fn call_time(&self) -> CallTime {
-        CallTime { now: self.ledger.fixture.borrow().now, uptime: self.uptime }
+        CallTime { knowledge: self.ledger.fixture.borrow().knowledge(), uptime: self.uptime }
     }
 
     /// Advances both clocks.

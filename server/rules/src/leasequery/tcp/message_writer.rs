@@ -4,7 +4,8 @@
 use super::dhcp_state::AddressState;
 use super::requested_options::RequestedOptions;
 use crate::leasequery::binding_options::{self, BindingOptions, Ends, PermittedOptions};
-use replication_ledger::{Binding, Globals, LedgerView, MemberId, Timestamp, VpnAddress};
+use crate::leasequery::times::ReportedTimes;
+use replication_ledger::{Binding, Globals, LedgerView, MemberId, Present, Timestamp, VpnAddress};
 use server_wire::options::o156_dhcp_state::DATA_SOURCE_REMOTE;
 use server_wire::{
     Framing, Header, MESSAGE_LEN_MAX, Message, MessageWriter, NotWritten, Op, OptionCode,
@@ -30,14 +31,15 @@ pub(crate) struct AnswerTemplate {
 }
 
 /// The settings, the member and the time for all messages.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct AnswerContext<'v> {
+#[derive(Debug)]
+pub(crate) struct AnswerContext<'v, V> {
+    pub(crate) view: &'v V,
     globals: &'v Globals,
     permitted: PermittedOptions,
     /// The member that answers.
     pub(crate) me: AnsweringMember,
     /// The time from which the times in messages count.
-    pub(crate) now: Timestamp,
+    pub(crate) now: Present,
 }
 
 /// The first options of a message.
@@ -60,15 +62,12 @@ pub(crate) struct Remark<'a> {
     pub(crate) echoes_keys: bool,
 }
 
-impl<'v> AnswerContext<'v> {
+impl<'v, V: LedgerView> AnswerContext<'v, V> {
     /// Returns the context for messages from this view of the ledger.
-    pub(crate) fn new<V: LedgerView>(
-        view: &'v V,
-        me: AnsweringMember,
-        now: Timestamp,
-    ) -> AnswerContext<'v> {
+    pub(crate) fn new(view: &'v V, me: AnsweringMember, now: Present) -> AnswerContext<'v, V> {
         let globals = view.globals();
         AnswerContext {
+            view,
             globals,
             permitted: PermittedOptions::from_settings(&globals.settings.leasequery),
             me,
@@ -112,7 +111,7 @@ impl AnswerTemplate {
     pub(crate) fn about(
         &self,
         out: &mut Vec<u8>,
-        context: &AnswerContext<'_>,
+        context: &AnswerContext<'_, impl LedgerView>,
         heading: Heading,
         (address, binding): (VpnAddress, Option<&Binding>),
         state: Option<&AddressState>,
@@ -126,12 +125,13 @@ impl AnswerTemplate {
         }
         // [B-35] Option 51 is written for every state with an end, and not only for leases.
         let ends = if state.is_some() { Ends::OfStates } else { Ends::OfLeases };
-        let options = binding.map(|binding| {
+        let times = binding.map(|binding| ReportedTimes::of(binding, context.view, context.now));
+        let options = binding.zip(times).map(|(binding, times)| {
             BindingOptions::new(
                 &context.globals.settings,
                 context.permitted,
                 ends,
-                binding,
+                (binding, times.last_transaction),
                 context.now,
             )
         });
@@ -153,8 +153,9 @@ impl AnswerTemplate {
                 put(writer.option(OptionCode::VSS, identifier));
             }
             for code in self.requested.codes() {
-                let is_written =
-                    state.is_some_and(|state| write_state(&mut writer, context, state, code));
+                let is_written = state.is_some_and(|state| {
+                    write_state(&mut writer, context.now.wall, (state, times), code)
+                });
                 if !is_written && let Some(options) = &options {
                     // [B-38] [B-24] Options without a value are left out. Associated-ip is not an
                     // option of a binding.
@@ -169,7 +170,7 @@ impl AnswerTemplate {
     pub(crate) fn remark(
         &self,
         out: &mut Vec<u8>,
-        context: &AnswerContext<'_>,
+        context: &AnswerContext<'_, impl LedgerView>,
         heading: Heading,
         remark: Remark<'_>,
     ) {
@@ -185,7 +186,7 @@ impl AnswerTemplate {
                 put(writer.option(code, value));
             }
             if remark.base_time {
-                put(writer.option_u32(OptionCode::BASE_TIME, absolute(context.now)));
+                put(writer.option_u32(OptionCode::BASE_TIME, absolute(context.now.wall)));
             }
             writer.finish();
         });
@@ -210,7 +211,7 @@ impl AnswerTemplate {
 }
 
 impl Heading {
-    fn write(self, writer: &mut MessageWriter<'_>, context: &AnswerContext<'_>) {
+    fn write(self, writer: &mut MessageWriter<'_>, context: &AnswerContext<'_, impl LedgerView>) {
         put(writer.option_u8(OptionCode::DHCP_MESSAGE_TYPE, self.number));
         if self.server_identifier {
             put(writer.option_address(OptionCode::SERVER_IDENTIFIER, context.me.server_identifier));
@@ -231,20 +232,20 @@ fn begin<'b>(buffer: &'b mut Vec<u8>, header: &Header) -> MessageWriter<'b> {
 #[inline]
 fn write_state(
     writer: &mut MessageWriter<'_>,
-    context: &AnswerContext<'_>,
-    state: &AddressState,
+    now: Timestamp,
+    (state, times): (&AddressState, Option<ReportedTimes>),
     code: OptionCode,
 ) -> bool {
     match code {
         // [B-32] This is the closest state of the document.
         OptionCode::DHCP_STATE => put(writer.option_u8(code, state.dhcp_state as u8)),
         // [B-33] All other times of the message count from it.
-        OptionCode::BASE_TIME => put(writer.option_u32(code, absolute(context.now))),
+        OptionCode::BASE_TIME => put(writer.option_u32(code, absolute(now))),
         // [B-34] The value is in seconds before base-time. An address that was never leased has
         // none.
         OptionCode::START_TIME_OF_STATE => {
-            if let Some(since) = state.since {
-                put(writer.option_u32(code, context.now.seconds_since(since)));
+            if let Some(times) = times {
+                put(writer.option_u32(code, now.seconds_since(times.state_since)));
             }
         }
         // [B-36] If no bit is set, the option is left out.

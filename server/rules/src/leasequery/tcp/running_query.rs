@@ -45,7 +45,7 @@ impl<P: PastView> RunningQuery<P> {
     ) -> (Turn, u64) {
         match self {
             RunningQuery::V4(query) => query.turn(source, now, out, len_max),
-            RunningQuery::V6(query) => query.turn(source, now.time, out, len_max),
+            RunningQuery::V6(query) => query.turn(source, now.time(), out, len_max),
         }
     }
 
@@ -59,9 +59,12 @@ impl<P: PastView> RunningQuery<P> {
     ) {
         match self {
             RunningQuery::V4(query) => query.fail(source, now, out, (Failure::Terminated, reason)),
-            RunningQuery::V6(query) => {
-                query.stream.replies.fail(out, now.time, StatusCode::QUERY_TERMINATED, reason)
-            }
+            RunningQuery::V6(query) => query.stream.replies.fail(
+                out,
+                now.time().wall,
+                StatusCode::QUERY_TERMINATED,
+                reason,
+            ),
         }
     }
 }

@@ -1,6 +1,7 @@
 //! The ledger for leasequery connections: the present one, and snapshots from the time of a query.
 
-use replication_ledger::{BindingKey, LedgerView, PastUnreadable, PastView};
+use replication_ledger::{BindingKey, LedgerView, PastUnreadable, PastView, Present};
+use replication_member::LateChanges;
 
 /// The ledger of this member.
 pub trait LeasequerySource {
@@ -19,4 +20,7 @@ pub trait LeasequerySource {
     /// # Errors
     /// The store cannot be read.
     fn past(&self, key: Option<&BindingKey>) -> Result<Self::Past, PastUnreadable>;
+
+    /// Returns the changes that reached this member late, for queries by time.
+    fn late_changes(&self, now: Present) -> LateChanges;
 }

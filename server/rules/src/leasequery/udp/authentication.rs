@@ -155,7 +155,7 @@ impl AnswerPlan<'_> {
 pub fn authenticate(plan: &mut AnswerPlan<'_>, guard: &mut ReplayGuard) -> Result<(), DropReason> {
     match verify(plan, guard).map_err(DropReason::QueryAuthentication)? {
         Some(secret) => {
-            plan.seal = Some(Seal { secret, counter: guard.next(plan.now) });
+            plan.seal = Some(Seal { secret, counter: guard.next(plan.now.lease) });
             Ok(())
         }
         None => Ok(()),

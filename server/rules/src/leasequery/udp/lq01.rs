@@ -9,9 +9,7 @@
 //! attached.
 
 use super::{AnswerPlan, write_associated};
-use crate::leasequery::binding_options::{
-    self, BindingOptions, Ends, OF_THE_LEASE, PermittedOptions,
-};
+use crate::leasequery::binding_options::{self, OF_THE_LEASE, PermittedOptions};
 use crate::leasequery::query::{Finding, FoundBinding, UdpQuery, by_zero_chaddr, hardware_key};
 use crate::policy::parameters::Parameters;
 use replication_ledger::{ClientKey, LeasequerySettings, ReservationKey, Reserved, VpnAddress};
@@ -83,8 +81,7 @@ fn write_binding<'b>(
 ) {
     let numbers = &plan.leasequery().numbers;
     let permitted = PermittedOptions::from_settings(plan.leasequery());
-    let options =
-        BindingOptions::new(plan.settings, permitted, Ends::OfLeases, found.binding, plan.now);
+    let options = plan.options_of(found);
     let mut requested = plan.message.parameter_request_list().peekable();
     let anything = requested.peek().is_none();
     if anything || plan.is_asked_for(OptionCode::RELAY_AGENT_INFORMATION) {
@@ -97,7 +94,7 @@ fn write_binding<'b>(
             // This option comes last, because it may fill the message.
         } else if code.0 == numbers.client_last_transaction_time {
             // [L-43] The value is in seconds before now.
-            let _ = writer.option_u32(code, plan.now.seconds_since(found.binding.cltt));
+            let _ = writer.option_u32(code, options.age_seconds());
         } else if code.0 == numbers.client_requested_host_name {
             write_requested_host_name(writer, found, code);
         } else {

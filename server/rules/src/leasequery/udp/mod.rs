@@ -5,18 +5,20 @@ pub(super) mod authentication;
 mod lq01;
 mod rfc4388;
 
-use super::binding_options::code_points;
-use super::query::{Finding, UdpQuery};
+use super::binding_options::{BindingOptions, Ends, PermittedOptions, code_points};
+use super::query::{Finding, FoundBinding, UdpQuery};
 use super::scope::Scope;
-use super::select::{select, select_last};
+use super::select::{is_certain, select, select_last};
+use super::times::ReportedTimes;
 use crate::context::{Arrival, DecisionContext};
 use crate::why::drop_reason::DropReason;
 use access::Requestor;
 use authentication::Seal;
 use replication_ledger::{
-    LeasequeryDialect, LeasequerySecret, LeasequerySettings, LedgerView, Settings, Timestamp,
-    VpnAddress, VpnNumber,
+    LeasequeryDialect, LeasequerySecret, LeasequerySettings, LedgerView, Present, Settings,
+    Timestamp, VpnAddress, VpnNumber,
 };
+use replication_member::Currency;
 use server_wire::{
     Header, Message, MessageType, MessageWriter, Op, OptionCode, OptionSet, Written,
 };
@@ -64,7 +66,9 @@ pub struct AnswerPlan<'m> {
     /// The secrets of requestors, decrypted.
     secrets: &'m [LeasequerySecret],
     server_identifier: Ipv4Addr,
-    now: Timestamp,
+    now: Present,
+    /// The last transaction of the binding that was found.
+    last_transaction: Timestamp,
     /// The authentication of the answer, if it has one.
     seal: Option<Seal<'m>>,
 }
@@ -124,6 +128,13 @@ impl<'m> AnswerPlan<'m> {
         writer
     }
 
+    /// Returns the options about the binding that was found.
+    fn options_of<'b>(&'b self, found: &FoundBinding<'b>) -> BindingOptions<'b> {
+        let permitted = PermittedOptions::from_settings(self.leasequery());
+        let binding = (found.binding, self.last_transaction);
+        BindingOptions::new(self.settings, permitted, Ends::OfLeases, binding, self.now)
+    }
+
     fn is_asked_for(&self, wanted: OptionCode) -> bool {
         self.message.parameter_request_list().any(|code| code == wanted)
     }
@@ -178,15 +189,28 @@ pub(crate) fn decide<'m, V: LedgerView>(
     let Some(Scope::Vpn(vpn)) = Scope::from_message(message) else {
         return Err(DropReason::QueryVpn);
     };
-    let (view, now) = (context.view, context.now);
+    let (view, knowledge, now) = (context.view, context.knowledge, context.knowledge.now);
     let named = message.option(OptionCode::VSS);
     let used = named.filter(|_| vpn == VpnNumber::GLOBAL || settings.vpn(vpn).is_some());
     let finding = match dialect {
         UdpDialect::Lq01 => {
             let reservations = lq01::wants_reservations(leasequery, message);
-            select_last(view, context.index, &query, vpn, reservations, now)
+            select_last(view, context.index, &query, vpn, reservations, now.lease)
         }
-        UdpDialect::Rfc4388 | UdpDialect::Rfc6148 => select(view, &query, vpn, now),
+        UdpDialect::Rfc4388 | UdpDialect::Rfc6148 => select(view, &query, vpn, now.lease),
+    };
+    // [AV-I6] These dialects have no error reply, and DHCPLEASEUNKNOWN is cached. A requestor that
+    // gets no reply keeps its data and asks again (RFC 4388 section 6.6).
+    if knowledge.currency == Currency::Unreliable
+        || !is_certain(&finding, view, (&query, vpn), knowledge.gaps(view.globals(), false))
+    {
+        return Err(DropReason::QueryDataIncomplete);
+    }
+    let last_transaction = match &finding {
+        Finding::Active(found) | Finding::Past(found) => {
+            ReportedTimes::of(found.binding, view, now).last_transaction
+        }
+        _ => now.wall,
     };
     let server_identifier = context.me.server_identifier;
     Ok(AnswerPlan {
@@ -200,6 +224,7 @@ pub(crate) fn decide<'m, V: LedgerView>(
         secrets: context.index.leasequery_secrets(),
         server_identifier,
         now,
+        last_transaction,
         seal: None,
     })
 }

@@ -1,9 +1,7 @@
 //! Queries and answers of RFC 4388, and of RFC 6148, which adds a key.
 
 use super::{AnswerPlan, UdpDialect, write_associated};
-use crate::leasequery::binding_options::{
-    self, BindingOptions, Ends, OF_THE_LEASE, PermittedOptions,
-};
+use crate::leasequery::binding_options::{self, OF_THE_LEASE, PermittedOptions};
 use crate::leasequery::query::{Finding, FoundBinding, UdpQuery, by_zero_chaddr, hardware_key};
 use replication_ledger::ClientKey;
 use server_wire::{Message, MessageWriter, OptionCode, SubOptionCode, Written};
@@ -72,8 +70,7 @@ fn write_binding<'b>(
     found: &'b FoundBinding<'_>,
 ) {
     let permitted = PermittedOptions::from_settings(plan.leasequery());
-    let options =
-        BindingOptions::new(plan.settings, permitted, Ends::OfLeases, found.binding, plan.now);
+    let options = plan.options_of(found);
     let requested = || plan.message.parameter_request_list();
     let anything = requested().next().is_none();
     if anything || plan.is_asked_for(OptionCode::RELAY_AGENT_INFORMATION) {

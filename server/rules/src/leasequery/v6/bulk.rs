@@ -8,14 +8,15 @@
 use super::stream::Stream;
 use crate::leasequery::binding_options::is_leased;
 use crate::leasequery::scope::Scope;
+use crate::leasequery::tcp::bulk::filter::Filter;
 use crate::leasequery::tcp::bulk::query::Turn;
-use crate::leasequery::tcp::bulk::request::TimeWindow;
+use crate::leasequery::tcp::bulk::request::Failure;
 use crate::leasequery::tcp::cursor::{Cursor, STEP_LEN};
-use crate::leasequery::tcp::dhcp_state::state_since;
 use crate::leasequery::{LeasequerySource, QueryResult};
 use replication_ledger::{
-    Binding, BindingKey, LeaseKey, LedgerView, PastUnreadable, PastView, Timestamp,
+    Binding, BindingKey, LeaseKey, LedgerView, PastUnreadable, PastView, Present, Timestamp,
 };
+use replication_member::{Knowledge, LateChanges};
 use server_wire::v6::StatusCode;
 use server_wire::v6::leasequery::QueryKey;
 
@@ -26,6 +27,7 @@ const SCAN_STEP_LEN: usize = 4 * STEP_LEN;
 #[derive(Debug)]
 pub(crate) struct BulkQuery6<P> {
     pub(crate) stream: Stream,
+    filter: Filter,
     walk: Walk<P>,
     /// The log index and the time at which the query arrived.
     began: (u64, Timestamp),
@@ -45,11 +47,17 @@ enum Walk<P> {
 }
 
 impl<P: PastView> BulkQuery6<P> {
-    pub(crate) fn new(stream: Stream, view: &impl LedgerView, now: Timestamp) -> BulkQuery6<P> {
+    pub(crate) fn new(
+        stream: Stream,
+        view: &impl LedgerView,
+        knowledge: Knowledge,
+        late: &LateChanges,
+    ) -> BulkQuery6<P> {
         BulkQuery6 {
+            filter: Filter::new((stream.selection.request.window, true), view, knowledge, late),
             stream,
             walk: Walk::Unbegun,
-            began: (view.globals().applied_index, now),
+            began: (view.globals().applied_index, knowledge.now.lease),
             sent: 0,
         }
     }
@@ -59,27 +67,30 @@ impl<P: PastView> BulkQuery6<P> {
     pub(crate) fn turn<S: LeasequerySource<Past = P>>(
         &mut self,
         source: &S,
-        now: Timestamp,
+        now: Present,
         out: &mut Vec<u8>,
         len_max: usize,
     ) -> (Turn, u64) {
         if let Err(lost) = self.prepare(source) {
             // [Y-17] [Y-20] The connection is closed after this.
-            self.stream.replies.fail(out, now, StatusCode::UNSPEC_FAIL, &lost.reason);
+            self.stream.replies.fail(out, now.wall, StatusCode::UNSPEC_FAIL, &lost.reason);
             return (Turn::Broken, 0);
         }
-        let (window, (index, began)) = (self.stream.selection.request.window, self.began);
+        let (filter, (index, began)) = (&self.filter, self.began);
         // A record of the journal has no log index of its own, so its time must be checked too.
         let is_unchanged =
-            |binding: &Binding| binding.changed_index <= index && binding.cltt <= began;
+            |binding: &Binding| binding.changed_index <= index && binding.cltt.log_time() <= began;
         let mut sent = 0;
         let has_more = source.with_view(|view| {
+            // A query with times fills a gap of an active one, so it also reports ended leases.
+            let is_reported = |binding: &Binding| {
+                (filter.is_by_time() || is_leased(binding, now.lease))
+                    && filter.admits(Some(binding), view, now)
+            };
             self.walk.step(view, |binding| {
-                if is_reported(binding, window, now) {
+                if is_reported(binding) {
                     let was_met = |other: &Binding| {
-                        is_unchanged(binding)
-                            && is_unchanged(other)
-                            && is_reported(other, window, now)
+                        is_unchanged(binding) && is_unchanged(other) && is_reported(other)
                     };
                     sent += self.stream.report(out, (view, now), binding, was_met);
                 }
@@ -90,8 +101,24 @@ impl<P: PastView> BulkQuery6<P> {
         if has_more {
             return (Turn::Going, sent);
         }
-        self.stream.replies.done(out, now);
+        if !source.with_view(|view| self.is_complete(view)) {
+            let text = Failure::Incomplete.explanation();
+            self.stream.replies.fail(out, now.wall, StatusCode::QUERY_TERMINATED, text);
+            return (Turn::Ended(Failure::Incomplete.into()), sent);
+        }
+        self.stream.replies.done(out, now.wall);
         (Turn::Ended(if self.sent == 0 { QueryResult::Empty } else { QueryResult::Active }), sent)
+    }
+
+    // [AV-I6] Success would tell the requestor that there are no other leases.
+    fn is_complete(&self, view: &impl LedgerView) -> bool {
+        let (selection, gaps) = (&self.stream.selection, self.filter.gaps);
+        match (&selection.request.key, selection.request.scope) {
+            (QueryKey::Address(_), Scope::Vpn(_)) if !self.filter.is_by_time() => {
+                self.sent > 0 || selection.may_deny(view, gaps)
+            }
+            _ => !gaps.may_lack_leases(),
+        }
     }
 
     /// Reads from disk what the next step needs. The ledger must not be locked meanwhile.
@@ -121,14 +148,6 @@ impl<P: PastView> BulkQuery6<P> {
             Walk::OfRelay(cursor) => cursor.recall(),
             _ => Ok(()),
         }
-    }
-}
-
-/// A query with times fills a gap of an active one, so it also reports the leases that ended.
-fn is_reported(binding: &Binding, window: TimeWindow, now: Timestamp) -> bool {
-    match window.is_open() {
-        true => is_leased(binding, now),
-        false => window.holds(binding, Some(state_since(binding, now))),
     }
 }
 

@@ -2,7 +2,10 @@
 
 use super::client::Lease;
 use crate::leasequery::binding_options::PermittedOptions;
-use replication_ledger::{Globals, REPLY_SECONDS, Sending, Settings6, Timestamp, VpnNumber};
+use crate::leasequery::times::ReportedTimes;
+use replication_ledger::{
+    Globals, LedgerView, Present, REPLY_SECONDS, Sending, Settings6, Timestamp, VpnNumber,
+};
 use server_wire::OptionCode as OptionCode4;
 use server_wire::options::o119_domain_search::encode_name;
 use server_wire::v6::{IaLease, OptionCode, Writer};
@@ -25,20 +28,25 @@ const COUNTERPARTS: [(OptionCode, OptionCode4); 4] = [
     (OptionCode::NTP_SERVER, OptionCode4::NTP_SERVERS),
 ];
 
-/// The configuration and the time of some messages.
+/// The configuration and the times for one message.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Moment<'v> {
     globals: &'v Globals,
     permitted: PermittedOptions,
-    pub(super) now: Timestamp,
+    now: Present,
+    /// The newest transaction of the leases.
+    last_transaction: Timestamp,
 }
 
 impl<'v> Moment<'v> {
-    pub(super) fn new(globals: &'v Globals, now: Timestamp) -> Moment<'v> {
+    pub(super) fn new(view: &'v impl LedgerView, now: Present, leases: &[Lease<'_>]) -> Moment<'v> {
+        let globals = view.globals();
+        let times = leases.iter().map(|lease| ReportedTimes::of(lease.binding, view, now));
         Moment {
             globals,
             permitted: PermittedOptions::from_settings(&globals.settings.leasequery),
             now,
+            last_transaction: times.map(|times| times.last_transaction).max().unwrap_or(now.wall),
         }
     }
 
@@ -72,7 +80,7 @@ pub(super) fn write(
         }
         writer.option(
             OptionCode::CLT_TIME,
-            &seconds_between(newest.binding.cltt, moment.now).to_be_bytes(),
+            &seconds_between(moment.last_transaction, moment.now.wall).to_be_bytes(),
         );
         for &code in requested {
             match code {
@@ -98,10 +106,12 @@ fn write_lease(
     moment: &Moment<'_>,
 ) {
     let (Lease { binding, details }, now) = (lease, moment.now);
-    let elapsed = seconds_between(binding.cltt, now);
+    // Lifetimes run with the lease clock.
+    let granted = binding.cltt.log_time();
+    let elapsed = seconds_between(now.deadline(granted), now.wall);
     // [AV-S5] The promise lasts longer than the client was told.
-    let told = binding.until.lease_seconds_left(binding.cltt).saturating_sub(REPLY_SECONDS);
-    let valid = if lease.runs(now) { told.saturating_sub(elapsed).max(1) } else { 0 };
+    let told = binding.until.lease_seconds_left(granted).saturating_sub(REPLY_SECONDS);
+    let valid = if lease.runs(now.lease) { told.saturating_sub(elapsed).max(1) } else { 0 };
     let preferred = if is_deprecated { 0 } else { details.preferred_seconds };
     let preferred = preferred.saturating_sub(elapsed).min(valid);
     let prefix = details.prefix;

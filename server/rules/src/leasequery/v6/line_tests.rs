@@ -120,7 +120,13 @@ pub(crate) fn leasequery_stream6(octets: &[u8]) -> bool {
     let (fixture, mut answer) = (line.fixture(), Vec::new());
     subscribe(fixture, 1);
     if let Some(Ok(packet)) = stream.get(2..).map(Packet::decode) {
-        match super::answer_datagram(&packet, REQUESTOR, &fixture.table, fixture.now, &mut answer) {
+        match super::answer_datagram(
+            &packet,
+            REQUESTOR,
+            &fixture.table,
+            fixture.knowledge(),
+            &mut answer,
+        ) {
             Ok(_) => assert!(matches!(client_data(&answer).leases().count(), 0 | 2)),
             Err(_) => assert!(answer.is_empty()),
         }

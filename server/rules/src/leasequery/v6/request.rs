@@ -4,7 +4,7 @@ use super::replies::Replies;
 use crate::DropReason;
 use crate::leasequery::QueryResult;
 use crate::leasequery::scope::Scope;
-use crate::leasequery::tcp::bulk::request::TimeWindow;
+use crate::leasequery::times::TimeWindow;
 use replication_ledger::{Globals, LeasequeryKind};
 use server_wire::v6::leasequery::{QueryFault, QueryKey, QueryOption};
 use server_wire::v6::{Message, MessageType, OptionCode, StatusCode};
@@ -33,6 +33,10 @@ impl Refusal {
         text: "no subnet or prefix pool contains this address",
     };
 
+    // [AV-I6] An empty reply would mean that there is no binding (RFC 5007 section 4.3.3).
+    pub(super) const INCOMPLETE: Refusal =
+        Refusal { code: StatusCode::UNSPEC_FAIL, text: "this server may lack the lease" };
+
     pub(super) fn malformed(text: &'static str) -> Refusal {
         Refusal { code: StatusCode::MALFORMED_QUERY, text }
     }
@@ -47,6 +51,7 @@ impl Refusal {
             StatusCode::UNKNOWN_QUERY_TYPE => QueryResult::UnknownQueryType,
             StatusCode::MALFORMED_QUERY => QueryResult::Malformed,
             StatusCode::NOT_CONFIGURED => QueryResult::Unknown,
+            StatusCode::UNSPEC_FAIL => QueryResult::Failed,
             _ => QueryResult::NotAllowed,
         }
     }

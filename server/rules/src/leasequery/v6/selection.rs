@@ -3,7 +3,10 @@
 use super::client::{Lease, is_same_link};
 use super::request::{Refusal, Request};
 use crate::leasequery::scope::Scope;
+use crate::limits::LEASES_PER_ANSWER_MAX;
+use crate::records::recent;
 use replication_ledger::{Binding, LedgerView, Prefix6, Settings6, Subnet6, VpnNumber};
+use replication_member::Gaps;
 use server_wire::v6::OptionCode;
 use server_wire::v6::leasequery::QueryKey;
 use std::net::Ipv6Addr;
@@ -39,6 +42,26 @@ impl Selection {
             _ => true,
         };
         is_configured.then_some(Selection { request, subnets }).ok_or(Refusal::NOT_CONFIGURED)
+    }
+
+    /// True if a member with these gaps may answer that no lease matches.
+    // [AV-I6]
+    pub(super) fn may_deny(&self, view: &impl LedgerView, gaps: Gaps) -> bool {
+        if !gaps.may_lack_leases() {
+            return true;
+        }
+        let newest = |binding: &&Binding| binding.cltt;
+        let matches = |binding: &&Binding| self.matching(binding).is_some();
+        gaps.may_deny(match (&self.request.key, self.request.scope) {
+            (QueryKey::Address(address), Scope::Vpn(vpn)) => {
+                view.bindings_around(vpn, *address).filter(matches).max_by_key(newest)
+            }
+            (QueryKey::Duid(duid), _) => {
+                let records = recent(view.bindings_of_duid(duid)).take(LEASES_PER_ANSWER_MAX);
+                records.filter(matches).max_by_key(newest)
+            }
+            _ => None,
+        })
     }
 
     /// Returns the lease of a binding that has the VPN, link and key of the query, in any state.

@@ -9,7 +9,8 @@ use crate::DropReason;
 use crate::leasequery::scope::Scope;
 use crate::leasequery::tcp::bulk::request::Failure;
 use crate::leasequery::{AuthenticationFault, QueryResult};
-use replication_ledger::{LeasequeryKind, LedgerView, Settings6, Timestamp};
+use replication_ledger::{LeasequeryKind, LedgerView, Settings6};
+use replication_member::{Currency, Knowledge};
 use server_wire::v6::Packet;
 use server_wire::v6::leasequery::QueryKey;
 use std::net::Ipv6Addr;
@@ -31,7 +32,7 @@ pub fn answer_datagram(
     packet: &Packet<'_>,
     source: Ipv6Addr,
     view: &impl LedgerView,
-    now: Timestamp,
+    knowledge: Knowledge,
     out: &mut Vec<u8>,
 ) -> Result<AnsweredDatagram, DropReason> {
     let settings = &view.globals().settings.leasequery;
@@ -46,6 +47,9 @@ pub fn answer_datagram(
     if settings.authentication_required {
         return Err(DropReason::QueryAuthentication(AuthenticationFault::Missing));
     }
+    if knowledge.currency == Currency::Unreliable {
+        return Err(DropReason::QueryDataIncomplete);
+    }
     let (mut replies, request) = request::read(&packet.message, view.globals())?;
     let kind = request.as_ref().ok().map(Request::kind);
     let kinds = settings.requestor6(source).and_then(|entry| entry.queries.as_deref());
@@ -53,10 +57,10 @@ pub fn answer_datagram(
         Some(kinds) if !kinds.contains(&request.kind()) => {
             Err(Refusal::not_allowed(Failure::NotAllowed.explanation()))
         }
-        _ => answer(request, &mut replies, view, now, out),
+        _ => answer(request, &mut replies, view, knowledge, out),
     });
     let result = answered.unwrap_or_else(|refusal| {
-        replies.datagram(out, now, Content::Status(refusal.code, refusal.text));
+        replies.datagram(out, knowledge.now.wall, Content::Status(refusal.code, refusal.text));
         refusal.result()
     });
     Ok(AnsweredDatagram { kind, result })
@@ -66,26 +70,29 @@ fn answer(
     request: Request,
     replies: &mut Replies,
     view: &impl LedgerView,
-    now: Timestamp,
+    knowledge: Knowledge,
     out: &mut Vec<u8>,
 ) -> Result<QueryResult, Refusal> {
-    let settings = &view.globals().settings;
+    let (settings, now) = (&view.globals().settings, knowledge.now);
     // [Y-13]
     let (false, Scope::Vpn(vpn)) = (request.key.needs_tcp(), request.scope) else {
         return Err(Refusal::not_allowed("this query needs TCP"));
     };
     let selection = Selection::new(request, view)?;
     let request = &selection.request;
-    let running = |binding| selection.matching(binding).filter(|lease| lease.runs(now));
+    let running = |binding| selection.matching(binding).filter(|lease| lease.runs(now.lease));
     let leases = match &request.key {
         QueryKey::Address(address) => {
             let found = view.bindings_around(vpn, *address).find_map(running);
-            found.map_or_else(Vec::new, |lease| Client::of(lease, view, now).leases)
+            found.map_or_else(Vec::new, |lease| Client::of(lease, view, now.lease).leases)
         }
         QueryKey::Duid(duid) => held_by(view, duid).filter_map(running).collect(),
         _ => Vec::new(),
     };
-    let (links, moment) = (one_per_link(&leases, &settings.ipv6), Moment::new(view.globals(), now));
+    if leases.is_empty() && !selection.may_deny(view, knowledge.gaps(view.globals(), true)) {
+        return Err(Refusal::INCOMPLETE);
+    }
+    let (links, moment) = (one_per_link(&leases, &settings.ipv6), Moment::new(view, now, &leases));
     let content = match request.key {
         // [Y-05]
         QueryKey::Duid(_) if links.len() > 1 && request.link.is_unspecified() => {
@@ -93,7 +100,7 @@ fn answer(
         }
         _ => Content::Client(&leases, &moment),
     };
-    replies.datagram(out, now, content);
+    replies.datagram(out, now.wall, content);
     Ok(if leases.is_empty() { QueryResult::Empty } else { QueryResult::Active })
 }
 

@@ -38,7 +38,7 @@ pub(crate) fn decide<V: LedgerView>(
     let link = subnet_selection::link_of(subnet, context)?;
     let has_another = recent(view.bindings_of_client(&request.client)).any(|other| {
         other.state == BindingState::Active
-            && other.cltt > resumed.outdated_until
+            && other.cltt.log_time() > resumed.outdated_until
             && other.address.vpn == address.vpn
             && link.subnet_of(other.address.ip).is_some()
     });

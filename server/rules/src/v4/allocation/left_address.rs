@@ -10,7 +10,7 @@ use crate::records::recent;
 use crate::v4::allocation::probe::Probe;
 use crate::v4::subnet_selection;
 use replication_ledger::{
-    Binding, BindingState, Command, LedgerView, Subnet, Timestamp, Version, VpnAddress, VpnNumber,
+    Binding, BindingState, Command, LedgerView, PastTime, Subnet, Version, VpnAddress, VpnNumber,
 };
 
 /// An address whose client has renewed another one.
@@ -18,7 +18,7 @@ use replication_ledger::{
 pub struct LeftAddress {
     address: VpnAddress,
     /// Identifies the promise.
-    cltt: Timestamp,
+    cltt: PastTime,
 }
 
 impl LeftAddress {
@@ -31,7 +31,8 @@ impl LeftAddress {
     ) -> Option<LeftAddress> {
         // Later renewals save the look-up. Probes are sent only in the global VPN.
         let is_first = renewed.state == BindingState::Active
-            && renewed.cltt <= renewed.state_since.plus_seconds(OFFER_SECONDS);
+            && renewed.cltt.log_time()
+                <= renewed.state_since.log_time().plus_seconds(OFFER_SECONDS);
         if !is_first || renewed.address.vpn != VpnNumber::GLOBAL || !context.mode.commits() {
             return None;
         }

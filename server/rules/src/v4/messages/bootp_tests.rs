@@ -102,6 +102,7 @@ fn an_isolated_member_answers_a_known_bootp_client_through_its_journal() {
         me,
         mode: Mode::Isolated,
         now: fixture.now,
+        knowledge: replication_member::Knowledge::complete(fixture.now),
         serving: &[],
         findings: Default::default(),
     };

@@ -138,6 +138,7 @@ fn boot_fields_and_lease_times_come_from_the_nearest_place_too() {
             me: &fixture.me,
             mode: fixture.mode,
             now: fixture.now,
+            knowledge: replication_member::Knowledge::complete(fixture.now),
             serving: &fixture.serving,
             findings: Default::default(),
         };

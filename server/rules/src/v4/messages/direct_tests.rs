@@ -75,6 +75,7 @@ fn an_interface_with_several_addresses_is_on_the_link_of_the_address_that_the_cl
         me: &fixture.me,
         mode: fixture.mode,
         now: fixture.now,
+        knowledge: replication_member::Knowledge::complete(fixture.now),
         serving: &fixture.serving,
         findings: Default::default(),
     };

@@ -39,6 +39,7 @@ fn answered(fixture: &mut Fixture, address: Ipv4Addr) -> Vec<Outcome> {
         me: &fixture.me,
         mode: fixture.mode,
         now: fixture.now,
+        knowledge: replication_member::Knowledge::complete(fixture.now),
         serving: &fixture.serving,
         findings: Default::default(),
     };
@@ -104,6 +105,7 @@ fn an_address_where_somebody_answers_is_not_offered_before_the_ledger_knows() {
         me: &fixture.me,
         mode: fixture.mode,
         now: fixture.now,
+        knowledge: replication_member::Knowledge::complete(fixture.now),
         serving: &fixture.serving,
         findings: Default::default(),
     };

@@ -27,8 +27,14 @@ fn state(fixture: &Fixture, address: Ipv4Addr) -> Option<BindingState> {
 fn a_vacated_address_is_probed_until_its_promise_would_have_ended() {
     let mut fixture = fixture();
     let address = fixture.obtain(1);
-    fixture
-        .commit(1, Command::Vacate { address: at(address), client: client(1), cltt: fixture.now });
+    fixture.commit(
+        1,
+        Command::Vacate {
+            address: at(address),
+            client: client(1),
+            cltt: replication_ledger::PastTime::at(fixture.now),
+        },
+    );
     fixture.settle();
     fixture.commit(1, Command::Free { addresses: vec![at(address)] });
     let wants = Ask::discover(2).address(50, address);

@@ -113,7 +113,7 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
             context.globals().resumed_in(choice.key.vpn).filter(|_| context.mode.commits())?;
         let is_current = |(binding, prefix): (&Binding, Prefix6)| {
             binding.state == BindingState::Active
-                && binding.cltt > resumed.outdated_until
+                && binding.cltt.log_time() > resumed.outdated_until
                 && self.configured(prefix).is_ok()
         };
         let is_permitted =

@@ -62,7 +62,7 @@ fn freed_since<V: LedgerView>(
     let found = records.take(RECORDS_READ_MAX).find(|record| {
         let key = *last.insert(record.address);
         record.state == BindingState::Free
-            && record.cltt > since
+            && record.cltt.log_time() > since
             && search.free_from(KeyRange::one(key), key.ip, offers).next().is_some()
     });
     offers.set_cursor(pool.first_address(), last?.number().wrapping_add(1).into());

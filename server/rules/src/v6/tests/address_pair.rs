@@ -86,7 +86,10 @@ fn both_addresses_are_extended_reported_and_released() {
             for message_type in [Type::RENEW, Type::REBIND] {
                 fixture.cluster.pass(10);
                 assert_eq!(addresses(&mut fixture, &client.then(message_type, &pair)), pair);
-                assert!(pair.iter().all(|it| fixture.binding(*it).cltt == fixture.cluster.now));
+                assert!(
+                    pair.iter()
+                        .all(|it| fixture.binding(*it).cltt.log_time() == fixture.cluster.now)
+                );
             }
         }
         assert_eq!(fixture.query(pair[1]), [(pair[0], true), (pair[1], true)]);

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::leasequery::v6::answer_datagram;
+use replication_member::Knowledge;
 use server_wire::v6::{IaLease, Options, Packet};
 
 impl Fixture6 {
@@ -14,7 +15,8 @@ impl Fixture6 {
         let query = ask.with(44, &[&[1][..], &[0; 16], &address].concat()).encode();
         let (query, mut answer) = (Packet::decode(&query).expect("a query"), Vec::new());
         let (table, now) = (&self.cluster.table, self.cluster.now);
-        answer_datagram(&query, FROM_RELAY.source, table, now, &mut answer).expect("an answer");
+        answer_datagram(&query, FROM_RELAY.source, table, Knowledge::complete(now), &mut answer)
+            .expect("an answer");
         let options = Packet::decode(&answer).expect("a reply").message.options;
         let data = Options::decode(options.get(OptionCode::CLIENT_DATA).unwrap_or_default());
         let leases = data.expect("client data").leases();

@@ -154,7 +154,7 @@ frozen_structs! {
         client: ClientKey,
         hardware: HardwareAddress,
         until: Timestamp,
-        cltt: Timestamp,
+        cltt: PastMillis,
         committed: Option<CommittedBinding>,
     } with { ipv6: None };
     CommittedBinding {
@@ -170,9 +170,9 @@ frozen_structs! {
         state: BindingState,
         client: ClientKey,
         hardware: HardwareAddress,
-        state_since: Timestamp,
+        state_since: PastMillis,
         until: Timestamp,
-        cltt: Timestamp,
+        cltt: PastMillis,
         end_index: u64,
         changed_index: u64,
         promised_by: MemberId,
@@ -286,5 +286,17 @@ pub(in crate::format::v5) fn identifier(bytes: &[u8]) -> Option<BindingKey> {
         (2, value) => Some(BindingKey::RemoteId(value.into())),
         (12, value) => Some(BindingKey::RelayId(value.into())),
         _ => None,
+    }
+}
+
+/// A past time, which this format stored like a deadline.
+#[derive(serde::Deserialize)]
+struct PastMillis(Timestamp);
+
+impl Frozen for PastMillis {
+    type Today = replication_ledger::PastTime;
+
+    fn today(self) -> Self::Today {
+        replication_ledger::PastTime::at(self.0)
     }
 }

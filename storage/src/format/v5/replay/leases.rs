@@ -3,7 +3,7 @@
 use super::Ledger;
 use replication_ledger::BindingState::{Active, Declined, Expired, Free, Reset};
 use replication_ledger::{
-    Bind, Binding, BindingKey, BindingState, ClientKey, HeldSince, MemberId, Ownership,
+    Bind, Binding, BindingKey, BindingState, ClientKey, HeldSince, MemberId, Ownership, PastTime,
     ReservationKey, VpnAddress,
 };
 
@@ -18,10 +18,10 @@ impl Ledger {
             state: Active,
             client: bind.client.clone(),
             hardware: bind.hardware,
-            state_since: now,
+            state_since: PastTime::at(now),
             held_since: HeldSince::at(now),
             until: now.plus_seconds(bind.lease_seconds),
-            cltt: now,
+            cltt: PastTime::at(now),
             end_index: 0,
             changed_index: self.index(),
             promised_by: sender,
@@ -96,7 +96,7 @@ impl Ledger {
 
     fn may_renew(&self, binding: &Binding) -> bool {
         self.lossy_wait().is_none_or(|(since, lossy)| {
-            binding.state == Active && (!lossy.authority_over || binding.cltt > since)
+            binding.state == Active && (!lossy.authority_over || binding.cltt.log_time() > since)
         })
     }
 
@@ -126,7 +126,7 @@ impl Ledger {
             && binding.client == *client
             && binding.changed_index <= base_index
         {
-            (binding.cltt, binding.until) = (now, now.plus_seconds(seconds));
+            (binding.cltt, binding.until) = (PastTime::at(now), now.plus_seconds(seconds));
             self.end(address, state);
         }
     }
@@ -149,7 +149,7 @@ impl Ledger {
     pub(super) fn end(&mut self, address: VpnAddress, state: BindingState) {
         let (index, now) = (self.index(), self.stamp.latest);
         if let Some(binding) = self.bindings.get_mut(&address) {
-            (binding.state, binding.state_since) = (state, now);
+            (binding.state, binding.state_since) = (state, PastTime::at(now));
             (binding.end_index, binding.changed_index) = (index, index);
         }
         self.set_requested(address, None);
@@ -163,7 +163,8 @@ impl Ledger {
         });
         let (index, now) = (self.index(), self.stamp.latest);
         if let Some(binding) = self.bindings.get_mut(&address).filter(|_| is_ready) {
-            (binding.state, binding.state_since, binding.changed_index) = (Free, now, index);
+            (binding.state, binding.state_since, binding.changed_index) =
+                (Free, PastTime::at(now), index);
         }
     }
 }

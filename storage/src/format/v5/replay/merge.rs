@@ -6,8 +6,8 @@ use crate::format::v5::bytes::Frozen;
 use crate::format::v5::bytes::records::{JournalKind, JournalRecord};
 use replication_ledger::BindingState::{Active, Declined, Released};
 use replication_ledger::{
-    Binding, CONFLICTS_LEN_MAX, CommittedBinding, Conflict, HeldSince, Ownership, RequestedNames,
-    ReservationKey, Session,
+    Binding, CONFLICTS_LEN_MAX, CommittedBinding, Conflict, HeldSince, Ownership, PastTime,
+    RequestedNames, ReservationKey, Session,
 };
 use std::collections::BTreeSet;
 
@@ -58,10 +58,10 @@ impl Ledger {
             state: Active,
             client: record.client,
             hardware: record.hardware.today(),
-            state_since: self.stamp.latest,
+            state_since: PastTime::at(self.stamp.latest),
             held_since: HeldSince::at(record.cltt),
             until: record.until,
-            cltt: record.cltt,
+            cltt: PastTime::at(record.cltt),
             end_index: 0,
             changed_index: self.index(),
             promised_by: record.member,
@@ -89,7 +89,8 @@ impl Ledger {
         if let Some(binding) = self.taken(merged.address) {
             // After a lossy recovery, only declines and promises of the new epoch stand.
             let gives_way = self.lossy_wait().is_some_and(|(since, _)| {
-                binding.state != Declined && !(binding.state == Active && binding.cltt > since)
+                binding.state != Declined
+                    && !(binding.state == Active && binding.cltt.log_time() > since)
             });
             return match self.is_holder(binding, &merged.client, key) {
                 true => Meeting::Own,

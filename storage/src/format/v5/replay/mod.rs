@@ -70,7 +70,8 @@ impl Ledger {
             Record::Binding(binding) => {
                 let mut binding = binding.today();
                 // Format 5 did not keep when an ended lease began.
-                binding.held_since = HeldSince::at(binding.state_since.min(binding.cltt));
+                binding.held_since =
+                    HeldSince::at(binding.state_since.min(binding.cltt).log_time());
                 self.bindings.insert(binding.address, binding);
             }
             Record::Identifier(key) => _ = self.identifiers.insert(key),

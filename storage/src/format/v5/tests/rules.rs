@@ -185,7 +185,7 @@ fn a_clock_that_was_ahead_in_an_isolation_ends_no_lease() {
     let (address, now) = (unused_address(&ledger, 1), ledger.stamp.latest.plus_seconds(100));
     let journal = vec![record((1, 1), 0, address, 1, now.plus_seconds(1 << 30))];
     assert_eq!(ledger.merge_journals(vec![journal], now), Ok(1));
-    assert_eq!((ledger.stop_time(), ledger.bindings[&address].cltt), (now, now));
+    assert_eq!((ledger.stop_time(), ledger.bindings[&address].cltt.log_time()), (now, now));
 }
 
 // proves [AV-Q9]

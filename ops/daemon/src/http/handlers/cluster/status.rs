@@ -111,7 +111,7 @@ fn all_removed(globals: &Globals) -> Vec<Removed> {
         (waits_until > globals.log_time.at).then(|| Removed {
             id: id.0,
             name: member.name.clone(),
-            removed: globals.log_time.to_wall(at).seconds(),
+            removed: globals.wall_clock.time_of(replication_ledger::PastTime::at(at)).seconds(),
             waits_until: globals.log_time.to_wall(waits_until).seconds(),
         })
     });

@@ -204,6 +204,6 @@ fn push_field(key: &mut Vec<u8>, sort: LeaseSort, binding: &Binding, makers: &Ma
         LeaseSort::VendorClass => push_text(key, binding.details.vendor_class_identifier()),
         LeaseSort::State => push_text(key, binding.state.as_str().as_bytes()),
         LeaseSort::Expires => key.extend(binding.until.0.to_be_bytes()),
-        LeaseSort::LastTransaction => key.extend(binding.cltt.0.to_be_bytes()),
+        LeaseSort::LastTransaction => key.extend(binding.cltt.sort_key().to_be_bytes()),
     }
 }

@@ -220,7 +220,7 @@ fn the_next_client_of_an_address_has_a_later_transaction_than_the_former_one() {
         };
         takes(&mut cluster, owner);
         let binding = cluster.table.binding(ip(1)).expect("it is taken");
-        assert_eq!((&binding.client, binding.cltt), (&client(5), former.plus_millis(1)));
+        assert_eq!((&binding.client, binding.cltt), (&client(5), former.next()));
     }
 }
 
@@ -268,5 +268,25 @@ fn the_newer_of_two_journals_wins_if_the_server_that_was_off_leads() {
             cluster.merge_after(record, ran_seconds, off_seconds);
         }
         assert_eq!(cluster.table.binding(ip(1)).map(|it| &it.details), Some(&circuit(2)));
+    }
+}
+
+// proves [AV-T2] [AV-T4]
+#[test]
+fn a_transaction_during_an_outage_of_the_log_keeps_its_true_time() {
+    // Entries of version 8 must replay as 0.3.0 applied them.
+    for (version, expected) in [(8, [3009, 2510]), (9, [3500, 3100])] {
+        let mut cluster = Cluster::without_b();
+        cluster.commit(A, Command::RaiseVersion { version: Version(version) });
+        (cluster.now, cluster.ahead) = (NOW + 3010, 590);
+        cluster.merge_after(journaled(&cluster, 5, (3100, 3500), 6600), 3600, 0);
+        cluster.merge_after(released(journaled(&cluster, 6, (3200, 3300), 0)), 3600, 0);
+        // A later outage moves nothing.
+        (cluster.now, cluster.ahead) = (NOW + 3020, 9000);
+        cluster.commit(B, Command::ContactRestored { member: B, session: Session(1) });
+        let shown = |time| cluster.table.globals().wall_clock.time_of(time).seconds() - NOW;
+        let [leased, ended] = [5, 6].map(|last| cluster.table.binding(ip(last)).expect("merged"));
+        assert_eq!([leased.cltt, leased.state_began()].map(shown), expected);
+        assert_eq!(shown(ended.state_began()), shown(ended.cltt));
     }
 }

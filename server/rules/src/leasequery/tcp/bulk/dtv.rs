@@ -4,12 +4,13 @@
 //! ends the answer. An answer without bindings is one message: DHCPLEASEUNASSIGNED,
 //! DHCPLEASEUNKNOWN or DHCPLEASEQUERYFAIL.
 
-use super::request::{BulkRequest, Failure, Keys, RelayKeyCount, Target, TimeWindow};
+use super::request::{BulkRequest, Failure, Keys, RelayKeyCount, Target};
 use crate::leasequery::binding_options::is_leased;
 use crate::leasequery::scope::Scope;
 use crate::leasequery::tcp::cursor::Found;
 use crate::leasequery::tcp::message_writer::{AnswerContext, AnswerTemplate, Heading, Remark};
-use replication_ledger::{DraftNumbers, LeasequeryKind, VpnAddress};
+use crate::leasequery::times::TimeWindow;
+use replication_ledger::{DraftNumbers, LeasequeryKind, LedgerView, VpnAddress};
 use server_wire::{DraftStatus, DraftStatusCode, Message, MessageType, OptionCode};
 
 /// The message for a query without results.
@@ -53,12 +54,13 @@ pub(crate) fn read(message: &Message<'_>) -> Result<BulkRequest, Failure> {
 pub(crate) fn write_binding(
     out: &mut Vec<u8>,
     template: &AnswerTemplate,
-    context: &AnswerContext<'_>,
+    context: &AnswerContext<'_, impl LedgerView>,
     numbers: &DraftNumbers,
     found: &Found<'_>,
     is_first: bool,
 ) -> bool {
-    let Some(binding) = found.binding.filter(|binding| is_leased(binding, context.now)) else {
+    let Some(binding) = found.binding.filter(|binding| is_leased(binding, context.now.lease))
+    else {
         return false;
     };
     // [D-24] The first message is an ACTIVE and names the server. [D-25] [D-26] The others are
@@ -75,7 +77,7 @@ pub(crate) fn write_binding(
 pub(crate) fn done(
     out: &mut Vec<u8>,
     template: &AnswerTemplate,
-    context: &AnswerContext<'_>,
+    context: &AnswerContext<'_, impl LedgerView>,
     numbers: &DraftNumbers,
 ) {
     let heading = Heading { number: numbers.lease_done, server_identifier: false };
@@ -88,7 +90,7 @@ pub(crate) fn done(
 pub(crate) fn write_empty_answer(
     out: &mut Vec<u8>,
     template: &AnswerTemplate,
-    context: &AnswerContext<'_>,
+    context: &AnswerContext<'_, impl LedgerView>,
     empty_answer: EmptyAnswer,
 ) {
     let message_type = match empty_answer {
@@ -104,7 +106,7 @@ pub(crate) fn write_empty_answer(
 pub(crate) fn fail(
     out: &mut Vec<u8>,
     template: &AnswerTemplate,
-    context: &AnswerContext<'_>,
+    context: &AnswerContext<'_, impl LedgerView>,
     numbers: &DraftNumbers,
     (failure, message): (Failure, &str),
 ) {
@@ -114,7 +116,7 @@ pub(crate) fn fail(
         Failure::Malformed | Failure::SeveralKeys => DraftStatusCode::MalformedQuery,
         Failure::NotAllowed => DraftStatusCode::NotAllowed,
         // [D-39] The status has the reason.
-        Failure::Terminated => DraftStatusCode::QueryTerminated,
+        Failure::Incomplete | Failure::Terminated => DraftStatusCode::QueryTerminated,
     };
     let mut value = Vec::new();
     DraftStatus { code: code as u16, message }.encode(&mut value);

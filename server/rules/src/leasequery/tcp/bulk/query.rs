@@ -1,6 +1,7 @@
 //! The answer to one bulk query, in either dialect.
 
 use super::dtv::{self, EmptyAnswer};
+use super::filter::Filter;
 use super::request::{BulkRequest, Failure, Target};
 use super::rfc6926;
 use crate::leasequery::select::is_managed;
@@ -10,8 +11,9 @@ use crate::leasequery::tcp::message_writer::{AnswerContext, AnswerTemplate, Answ
 use crate::leasequery::tcp::source::LeasequerySource;
 use replication_ledger::{
     Binding, BindingKey, ClientKey, DraftNumbers, LeasequeryDialect, LeasequeryKind, LedgerView,
-    PastUnreadable, PastView, Timestamp, VpnAddress,
+    PastUnreadable, PastView, Present, VpnAddress,
 };
+use replication_member::Knowledge;
 use server_wire::DhcpState;
 
 /// The document that an answer follows.
@@ -29,6 +31,7 @@ pub(crate) struct BulkQuery<P> {
     pub(crate) template: AnswerTemplate,
     dialect: BulkDialect,
     request: BulkRequest,
+    filter: Filter,
     reach: Reach<P>,
     /// The number of messages about a binding or an address.
     sent: u64,
@@ -60,7 +63,13 @@ pub(crate) enum Turn {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Now {
     pub(crate) me: AnsweringMember,
-    pub(crate) time: Timestamp,
+    pub(crate) knowledge: Knowledge,
+}
+
+impl Now {
+    pub(crate) fn time(&self) -> Present {
+        self.knowledge.now
+    }
 }
 
 impl BulkDialect {
@@ -72,10 +81,10 @@ impl BulkDialect {
         }
     }
 
-    fn context<'v, V: LedgerView>(&self, view: &'v V, now: Now) -> AnswerContext<'v> {
+    fn context<'v, V: LedgerView>(&self, view: &'v V, now: Now) -> AnswerContext<'v, V> {
         let time = match self {
-            BulkDialect::Rfc => rfc6926::base_time(now.time),
-            BulkDialect::Draft(_) => now.time,
+            BulkDialect::Rfc => rfc6926::base_time(now.time()),
+            BulkDialect::Draft(_) => now.time(),
         };
         AnswerContext::new(view, now.me, time)
     }
@@ -85,13 +94,16 @@ impl BulkDialect {
         &self,
         out: &mut Vec<u8>,
         template: &AnswerTemplate,
-        context: &AnswerContext<'_>,
-        request: &BulkRequest,
+        context: &AnswerContext<'_, impl LedgerView>,
+        (request, filter): (&BulkRequest, &Filter),
         found: &Found<'_>,
         is_first: bool,
     ) -> bool {
         // Indexes by key contain the bindings of all VPNs and both families.
-        if !request.scope.holds(found.address.vpn) || !found.binding.is_none_or(Binding::is_ipv4) {
+        if !request.scope.holds(found.address.vpn)
+            || !found.binding.is_none_or(Binding::is_ipv4)
+            || !filter.admits(found.binding, context.view, context.now)
+        {
             return false;
         }
         match self {
@@ -131,8 +143,11 @@ impl<P: PastView> BulkQuery<P> {
         dialect: BulkDialect,
         request: BulkRequest,
         source: &S,
-        me: AnsweringMember,
+        Now { me, knowledge }: Now,
     ) -> Result<BulkQuery<P>, PastUnreadable> {
+        let late = source.late_changes(knowledge.now);
+        let filter =
+            source.with_view(|view| Filter::new((request.window, false), view, knowledge, &late));
         let reach = match &request.target {
             // The present ledger has no index by relay-id. Usually, a relay-id has many bindings.
             Target::Key(key @ BindingKey::RelayId(_)) => {
@@ -146,7 +161,7 @@ impl<P: PastView> BulkQuery<P> {
                 Reach::Walk(Cursor::of_ranges(past, ranges, !request.window.is_open()))
             }
         };
-        Ok(BulkQuery { template, dialect, request, reach, sent: 0 })
+        Ok(BulkQuery { template, dialect, request, filter, reach, sent: 0 })
     }
 
     /// Returns the dialect of the query.
@@ -211,7 +226,7 @@ impl<P: PastView> BulkQuery<P> {
                             out,
                             &self.template,
                             &context,
-                            &self.request,
+                            (&self.request, &self.filter),
                             &found,
                             is_first,
                         );
@@ -242,7 +257,8 @@ impl<P: PastView> BulkQuery<P> {
             for binding in bindings {
                 let (address, free) = (binding.address, DhcpState::Available);
                 let found = Found { address, binding: Some(binding), free };
-                let (template, request, is_first) = (&self.template, &self.request, self.sent == 0);
+                let (template, request, is_first) =
+                    (&self.template, (&self.request, &self.filter), self.sent == 0);
                 let is_sent =
                     self.dialect.write_binding(out, template, &context, request, &found, is_first);
                 self.sent += u64::from(is_sent);
@@ -255,13 +271,17 @@ impl<P: PastView> BulkQuery<P> {
         is_enough && !(self.sent == 0 && is_remembered)
     }
 
-    /// Writes the last message of a complete answer.
+    /// Writes the last message, after all bindings.
     fn end<S: LeasequerySource<Past = P>>(
         &self,
         source: &S,
         now: Now,
         out: &mut Vec<u8>,
     ) -> Result<QueryResult, PastUnreadable> {
+        if !source.with_view(|view| self.is_complete(view)) {
+            self.fail(source, now, out, (Failure::Incomplete, Failure::Incomplete.explanation()));
+            return Ok(Failure::Incomplete.into());
+        }
         let empty_answer = self.empty_answer(source)?;
         Ok(source.with_view(|view| {
             let context = self.dialect.context(view, now);
@@ -283,6 +303,16 @@ impl<P: PastView> BulkQuery<P> {
                 }
             }
         }))
+    }
+
+    // [AV-I6] Success would tell the requestor that there are no other leases.
+    fn is_complete(&self, view: &impl LedgerView) -> bool {
+        match self.request.target {
+            Target::Address(address) => {
+                self.sent > 0 || self.filter.gaps.may_deny(view.binding(address))
+            }
+            Target::Key(_) | Target::Everything => !self.filter.gaps.may_lack_leases(),
+        }
     }
 
     /// Chooses the draft's message for a query without results. RFC 6926 has no such message.

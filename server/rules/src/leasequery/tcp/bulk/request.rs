@@ -2,7 +2,8 @@
 
 use crate::leasequery::query::hardware_key;
 use crate::leasequery::scope::Scope;
-use replication_ledger::{Binding, BindingKey, LeasequeryKind, Timestamp, VpnAddress};
+use crate::leasequery::times::TimeWindow;
+use replication_ledger::{BindingKey, LeasequeryKind, VpnAddress};
 use server_wire::{Message, OptionCode, SubOptionCode};
 
 /// A bulk query.
@@ -43,6 +44,8 @@ pub(crate) enum Failure {
     SeveralKeys,
     /// The requestor has no permission for it.
     NotAllowed,
+    /// The server has sent the leases that it has, but may lack others.
+    Incomplete,
     /// The server stops.
     Terminated,
 }
@@ -56,39 +59,9 @@ impl Failure {
             Failure::Malformed => "a field or an option is malformed or does not belong to a query",
             Failure::SeveralKeys => "only one search criterion is allowed per query",
             Failure::NotAllowed => "this requestor may not send this kind of query",
+            Failure::Incomplete => "this server may lack some leases",
             Failure::Terminated => "this server is stopping",
         }
-    }
-}
-
-/// The time in which a binding must have changed.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct TimeWindow {
-    /// query-start-time, seconds since 1970.
-    pub(crate) start: Option<u32>,
-    /// query-end-time, seconds since 1970.
-    pub(crate) end: Option<u32>,
-}
-
-impl TimeWindow {
-    /// True if it has neither a start nor an end.
-    pub(crate) fn is_open(&self) -> bool {
-        *self == TimeWindow::default()
-    }
-
-    /// True if the binding changed in this time.
-    // [B-20] Both times of the binding count. Only its last change is known, so a binding that
-    // changed again later does not match an earlier window.
-    pub(crate) fn holds(&self, binding: &Binding, since: Option<Timestamp>) -> bool {
-        [Some(binding.cltt), since].into_iter().flatten().any(|time| self.contains(time))
-    }
-
-    // [B-19] Both limits belong to the window.
-    fn contains(&self, time: Timestamp) -> bool {
-        let seconds = time.seconds();
-        // Replies round ages down, so a requestor may know this time as the next whole second.
-        self.start.is_none_or(|start| u64::from(start) <= time.0.div_ceil(1000))
-            && self.end.is_none_or(|end| seconds <= u64::from(end))
     }
 }
 
@@ -147,21 +120,5 @@ impl Keys {
         }
         let set = header.htype != 0 || header.chaddr_field != [0; 16];
         Keys { found, broken_hardware: header.hlen == 0 && set, relay }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_window_contains_the_time_that_a_reply_has_reported() {
-        let change = Timestamp(10_500);
-        let only = |second| TimeWindow { start: Some(second), end: Some(second) };
-        for base_time in [10, 11, 60] {
-            let age = Timestamp::from_seconds(base_time.into()).seconds_since(change);
-            assert!(only(base_time - age).contains(change), "base time {base_time}");
-        }
-        assert!(!only(9).contains(change) && !only(12).contains(change));
     }
 }

@@ -3,12 +3,13 @@
 //! A query without any key is a query for everything. So a message that is malformed in another
 //! dialect is the largest query in this one. Its dialect must be known before it is parsed here.
 
-use super::request::{BulkRequest, Failure, Keys, Target, TimeWindow};
+use super::request::{BulkRequest, Failure, Keys, Target};
 use crate::leasequery::scope::Scope;
 use crate::leasequery::tcp::cursor::Found;
 use crate::leasequery::tcp::dhcp_state::AddressState;
 use crate::leasequery::tcp::message_writer::{AnswerContext, AnswerTemplate, Heading, Remark};
-use replication_ledger::{LeasequeryKind, Timestamp};
+use crate::leasequery::times::TimeWindow;
+use replication_ledger::{LeasequeryKind, LedgerView, Present};
 use server_wire::{DhcpState, Message, MessageType, OptionCode, Status, StatusCode};
 
 /// Parses a DHCPBULKLEASEQUERY.
@@ -42,27 +43,24 @@ pub(crate) fn read(message: &Message<'_>) -> Result<BulkRequest, Failure> {
 
 /// Returns the time from which the times of a message count. It has whole seconds, like option 152.
 /// So a time is the same in every message, whenever that is written.
-pub(crate) fn base_time(now: Timestamp) -> Timestamp {
-    Timestamp::from_seconds(now.seconds())
+pub(crate) fn base_time(now: Present) -> Present {
+    now.whole_second()
 }
 
 /// Writes a message about one address if the query matches it. Returns whether it does.
 pub(crate) fn write_binding(
     out: &mut Vec<u8>,
     template: &AnswerTemplate,
-    context: &AnswerContext<'_>,
+    context: &AnswerContext<'_, impl LedgerView>,
     request: &BulkRequest,
     found: &Found<'_>,
     is_first: bool,
 ) -> bool {
-    let state = AddressState::from_binding(found.binding, found.free, context.me.id, context.now);
+    let state =
+        AddressState::from_binding(found.binding, found.free, context.me.id, context.now.lease);
     let is_leased = state.dhcp_state == DhcpState::Active;
     // [B-16] A query by key finds only present leases.
     if request.target != Target::Everything && !is_leased {
-        return false;
-    }
-    let in_window = found.binding.is_some_and(|it| request.window.holds(it, state.since));
-    if !request.window.is_open() && !in_window {
         return false;
     }
     about(out, template, context, found, &state, is_first);
@@ -73,7 +71,7 @@ pub(crate) fn write_binding(
 pub(crate) fn about(
     out: &mut Vec<u8>,
     template: &AnswerTemplate,
-    context: &AnswerContext<'_>,
+    context: &AnswerContext<'_, impl LedgerView>,
     found: &Found<'_>,
     state: &AddressState,
     is_first: bool,
@@ -92,7 +90,7 @@ pub(crate) fn about(
 pub(crate) fn done(
     out: &mut Vec<u8>,
     template: &AnswerTemplate,
-    context: &AnswerContext<'_>,
+    context: &AnswerContext<'_, impl LedgerView>,
     is_first: bool,
     failure: Option<(Failure, &str)>,
 ) {
@@ -126,6 +124,6 @@ pub(crate) fn code_of(failure: Failure) -> StatusCode {
         Failure::UnknownQueryType | Failure::SeveralKeys | Failure::NotAllowed => {
             StatusCode::NotAllowed
         }
-        Failure::Terminated => StatusCode::QueryTerminated,
+        Failure::Incomplete | Failure::Terminated => StatusCode::QueryTerminated,
     }
 }

@@ -188,7 +188,8 @@ fn a_window_of_time_includes_both_ends_and_looks_at_both_times() {
     let mut ended = line.fixture().table.clone();
     ended.amend(at(early), |binding| {
         binding.state = BindingState::Expired;
-        binding.state_since = Timestamp::from_seconds(u64::from(start) + 200);
+        binding.state_since =
+            replication_ledger::PastTime::at(Timestamp::from_seconds(u64::from(start) + 200));
     });
     line.fixture().table = ended;
     let mut check = |from: Option<u32>, to: Option<u32>, expected: &[Ipv4Addr]| {

@@ -37,7 +37,7 @@ impl<P: PastView> LeasequeryConnection<P> {
             }
             ParsedRequest::Tls { template } => self.begin_tls(call, out, |out, is_accepted| {
                 call.source.with_view(|view| {
-                    let context = AnswerContext::new(view, call.now.me, call.now.time);
+                    let context = AnswerContext::new(view, call.now.me, call.now.time());
                     active_rfc7724::write_tls(out, &template, &context, is_accepted);
                 });
             }),
@@ -66,7 +66,7 @@ impl<P: PastView> LeasequeryConnection<P> {
         if let Err(text) = admitted {
             return refuse((Failure::NotAllowed, text));
         }
-        match BulkQuery::begin(template.clone(), dialect, request, call.source, self.me) {
+        match BulkQuery::begin(template.clone(), dialect, request, call.source, call.now) {
             Ok(query) => self.queries.push(RunningQuery::V4(query)),
             Err(lost) => refuse((Failure::Unspecified, &lost.reason)),
         }
@@ -93,15 +93,17 @@ impl<P: PastView> LeasequeryConnection<P> {
             Err(_) => QueryResult::NotAllowed,
         };
         self.counts.count(LeasequeryDialect::Rfc, Some(LeasequeryKind::Active), result);
+        let late = call.source.late_changes(call.now.time());
         call.source.with_view(|view| match accepted {
             Ok(request) => {
                 let present = (view, call.now);
                 let follower = Follower::V4 { template, scope: request.scope, is_first: true };
-                let query = ActiveQuery::begin(follower, request.start, present, call.uptime, out);
+                let start = request.start.map(|start| (start, &late));
+                let query = ActiveQuery::begin(follower, start, present, call.uptime, out);
                 self.active = Some(query);
             }
             Err(ActiveQueryError { code, message }) => {
-                let context = AnswerContext::new(view, self.me, call.now.time);
+                let context = AnswerContext::new(view, self.me, call.now.time());
                 active_rfc7724::write_status(out, &template, &context, true, (code, message));
                 // The connection is closed, unless that would end other queries.
                 if self.is_unused() {

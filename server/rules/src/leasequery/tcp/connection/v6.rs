@@ -38,7 +38,7 @@ impl<P: PastView> LeasequeryConnection<P> {
         }
     }
 
-    fn begin_query6<S>(
+    fn begin_query6<S: LeasequerySource>(
         &mut self,
         call: &Call<'_, S>,
         out: &mut Vec<u8>,
@@ -57,21 +57,23 @@ impl<P: PastView> LeasequeryConnection<P> {
             self.admit6(kind_of(&request))?;
             Selection::new(request, view)
         });
+        let late = call.source.late_changes(call.now.time());
         match selection {
             Ok(selection) if is_active => {
                 self.counts.count(LeasequeryDialect::Rfc, kind, QueryResult::Started);
-                let start = selection.request.window.start;
+                let start = selection.request.window.start.map(|start| (start, &late));
                 let follower = Follower::V6(Stream { selection, replies });
                 self.active =
                     Some(ActiveQuery::begin(follower, start, (view, call.now), call.uptime, out));
             }
             Ok(selection) => {
-                let query = BulkQuery6::new(Stream { selection, replies }, view, call.now.time);
+                let stream = Stream { selection, replies };
+                let query = BulkQuery6::new(stream, view, call.now.knowledge, &late);
                 self.queries.push(RunningQuery::V6(query));
             }
             Err(refusal) => {
                 self.counts.count(LeasequeryDialect::Rfc, kind, refusal.result());
-                replies.fail(out, call.now.time, refusal.code, refusal.text);
+                replies.fail(out, call.now.time().wall, refusal.code, refusal.text);
                 // Other bulk queries may follow a refused one (RFC 5460 section 6.5.1), but [Y-23]
                 // not without the TLS that this server requires.
                 if is_active && self.is_unused() {

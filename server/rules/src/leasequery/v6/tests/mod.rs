@@ -1,5 +1,6 @@
 //! Tests of DHCPv6 leasequery, by transport.
 
+mod knowledge;
 mod tcp;
 mod udp;
 

@@ -25,19 +25,20 @@ fn news(line: &mut Line) -> Vec<String> {
     answer(line).iter().map(|message| outline(message)).collect()
 }
 
-fn ask(line: &mut Line, message_type: u8, options: &[Vec<u8>]) -> Vec<String> {
+pub(super) fn ask(line: &mut Line, message_type: u8, options: &[Vec<u8>]) -> Vec<String> {
     send(line, &message(message_type, options));
     news(line)
 }
 
-fn time(line: &Line, code: u16, seconds_ago: u64) -> Vec<u8> {
+pub(super) fn time(line: &Line, code: u16, seconds_ago: u64) -> Vec<u8> {
     option(
         code,
-        &((line.call_time().now.seconds() - 946_684_800 - seconds_ago) as u32).to_be_bytes(),
+        &((line.call_time().knowledge.now.wall.seconds() - 946_684_800 - seconds_ago) as u32)
+            .to_be_bytes(),
     )
 }
 
-fn with_subscribers(count: u8) -> Line {
+pub(super) fn with_subscribers(count: u8) -> Line {
     let mut line = connection();
     (1..=count).for_each(|number| subscribe(line.fixture(), number));
     line
@@ -215,7 +216,7 @@ fn active_queries_need_their_settings_and_tls() {
 fn ipv4_queries_get_the_same_answers_with_ipv6_leases_in_the_ledger() {
     let answers = |has_ipv6: bool| {
         let line = &mut connection();
-        let start = (line.call_time().now.seconds() as u32).to_be_bytes();
+        let start = (line.call_time().knowledge.now.wall.seconds() as u32).to_be_bytes();
         v4::lease(line.fixture(), 1, b"relay-1", b"cm-1");
         let former = v4::lease(line.fixture(), 3, b"relay-1", b"cm-3");
         v4::release(line.fixture(), 3, former);

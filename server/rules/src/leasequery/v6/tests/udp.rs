@@ -10,7 +10,7 @@ use server_wire::v6::Packet;
 fn send(line: &mut Line, source: Ipv6Addr, octets: &[u8]) -> Result<Vec<u8>, DropReason> {
     let (fixture, mut out) = (line.fixture(), Vec::new());
     let packet = Packet::decode(octets).expect("a message");
-    answer_datagram(&packet, source, &fixture.table, fixture.now, &mut out).map(|_| out)
+    answer_datagram(&packet, source, &fixture.table, fixture.knowledge(), &mut out).map(|_| out)
 }
 
 fn ask(line: &mut Line, options: &[Vec<u8>]) -> Vec<u8> {
