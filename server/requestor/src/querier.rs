@@ -16,6 +16,7 @@
 //! | the server | gets |
 //! | --- | --- |
 //! | answered within the last minute | 200 datagrams a second; each query again after 1, 2, 4, 8 s |
+//! | is [selective](UdpQuerier::mark_selective) | 200 datagrams a second; each query at most twice |
 //! | answered before | one datagram at a time, with pauses from 1 s up to 60 s |
 //! | never answered a leasequery | one datagram at a time, with pauses from 10 s up to 60 s |
 //!
@@ -292,6 +293,12 @@ impl<F: Protocol> UdpQuerier<F> {
         server.queue.answered(now, xid);
         self.take(index, xid, answer);
         ReceivedReply::Answer
+    }
+
+    /// Records that a server runs, but does not reply about addresses whose lease it may lack. For
+    /// the next minute, its silence neither slows down the queries to it nor counts as a failure.
+    pub fn mark_selective(&mut self, now: Duration, server: ServerIndex) {
+        self.servers[usize::from(server.0)].queue.mark_selective(now);
     }
 
     /// Gives up all queries to one server, to which nothing can be sent.

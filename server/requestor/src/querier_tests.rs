@@ -154,6 +154,53 @@ fn a_server_that_stopped_answering_is_asked_once_a_minute() {
 }
 
 #[test]
+fn queries_that_a_selective_server_ignores_do_not_delay_others() {
+    // proves
+    let mut querier = querier(1);
+    let (mut ignored_count, mut answered_count) = (0, 0);
+    // Each second brings 150 queries that the server ignores. Every 100 s, it would answer one.
+    for tick in 0..3000 {
+        let now = SECOND * tick / 10;
+        querier.mark_selective(now, ServerIndex(0));
+        for _ in 0..15 {
+            querier.ask(now, by_address(2)).expect("it can be asked");
+        }
+        if tick % 1000 == 900 {
+            querier.ask(now, by_address(1)).expect("it can be asked");
+        }
+        for now in [now, now + SECOND / 20] {
+            for (from, datagram) in drain(&mut querier, now).0 {
+                let header = Message::decode(&datagram).expect("well formed").header;
+                if header.ciaddr.octets()[3] == 2 {
+                    ignored_count += 1;
+                    continue;
+                }
+                assert!(tick % 1000 <= 901, "sent at {now:?}");
+                let reply = ServerMessage::new(ACTIVE, header.xid).about([10, 0, 0, 1]);
+                assert_eq!(deliver(&mut querier, now, from, &reply), ReceivedReply::Answer);
+                answered_count += 1;
+            }
+        }
+        assert!(querier.open_len() <= 500, "ignored queries end within about 3 s");
+    }
+    assert_eq!(answered_count, 3);
+    assert!(ignored_count <= 200 * 301, "{ignored_count}");
+}
+
+#[test]
+fn a_server_is_selective_for_a_minute() {
+    let mut querier = querier(1);
+    querier.mark_selective(Duration::ZERO, ServerIndex(0));
+    querier.ask(Duration::ZERO, by_address(2)).expect("it can be asked");
+    let (moments, end) = silent(&mut querier, Duration::ZERO);
+    assert!(moments.len() == 2 && end <= 3 * SECOND, "{moments:?} {end:?}");
+    for last in 0..5 {
+        querier.ask(200 * SECOND, by_address(last)).expect("it can be asked");
+    }
+    assert!(drain(&mut querier, 200 * SECOND).0.len() <= 1);
+}
+
+#[test]
 fn a_pause_without_queries_is_no_silence() {
     // proves
     let (mut querier, from) = answering(Duration::ZERO);

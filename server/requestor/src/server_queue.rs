@@ -12,6 +12,8 @@ const ANSWERING: Duration = Duration::from_secs(60);
 const DOUBLINGS: u32 = 7;
 /// Datagrams may be sent this much too early. So one wake-up is enough for several.
 const BURST: Duration = Duration::from_millis(50);
+/// The most datagrams for one query to a server that ignores some queries on purpose.
+const SELECTIVE_SENT_MAX: u32 = 2;
 
 /// The limits of the pause between datagrams to a server that does not answer.
 #[derive(Clone, Copy, Debug)]
@@ -60,6 +62,8 @@ pub(super) struct ServerQueue {
     by_time: BTreeSet<(Duration, u32)>,
     /// `None` if the server does not answer.
     answering_until: Option<Duration>,
+    /// `None` unless the server is known to ignore some queries on purpose.
+    selective_until: Option<Duration>,
     has_answered: bool,
     /// The time of the first datagram after the last answer.
     unanswered_since: Option<Duration>,
@@ -83,6 +87,7 @@ impl ServerQueue {
             outstanding: BTreeMap::new(),
             by_time: BTreeSet::new(),
             answering_until: None,
+            selective_until: None,
             has_answered: false,
             unanswered_since: None,
             single_count: 0,
@@ -113,14 +118,31 @@ impl ServerQueue {
         } else if self.last_single != Some(xid) {
             return;
         }
-        self.answering_until = Some(now + ANSWERING);
         self.has_answered = true;
+        self.restart_timer(now);
+    }
+
+    /// Records that the server runs, but ignores some queries on purpose.
+    pub(super) fn mark_selective(&mut self, now: Duration) {
+        self.selective_until = Some(now + ANSWERING);
+        self.restart_timer(now);
+    }
+
+    fn restart_timer(&mut self, now: Duration) {
+        self.answering_until = Some(now + ANSWERING);
         self.unanswered_since = None;
         self.single_count = 0;
     }
 
+    /// True if another query may be outstanding. Ignored queries must not hold back the others, so
+    /// only the rate limits a selective server.
+    fn has_room(&self) -> bool {
+        self.selective_until.is_some() || self.outstanding.len() < self.outstanding_max
+    }
+
     /// Returns the next step that is due.
     pub(super) fn next_due(&mut self, now: Duration, draw: &mut Draw) -> Option<Due> {
+        self.selective_until = self.selective_until.filter(|until| now < *until);
         if self.answering_until.is_some_and(|until| until <= now) {
             self.stop_answering(now, draw);
         }
@@ -142,7 +164,7 @@ impl ServerQueue {
             return oldest.map(|oldest| self.next_single.min(oldest.asked + self.timeout));
         };
         let may_send = self.sent_until.saturating_sub(BURST);
-        let new = oldest.filter(|_| self.outstanding.len() < self.outstanding_max);
+        let new = oldest.filter(|_| self.has_room());
         let repeated = self.by_time.first().map(|(next, _)| (*next).max(may_send));
         let next = new.map(|_| may_send).into_iter().chain(repeated).min();
         next.or(oldest.map(|_| until)).map(|next| next.min(until))
@@ -154,7 +176,9 @@ impl ServerQueue {
             && next <= now
             && let Some(found) = self.outstanding.get_mut(&xid)
         {
-            if found.first_sent + self.timeout <= now {
+            let is_ignored = self.selective_until.is_some()
+                && (found.sent_count >= SELECTIVE_SENT_MAX || !self.waiting.is_empty());
+            if is_ignored || found.first_sent + self.timeout <= now {
                 self.by_time.pop_first();
                 self.outstanding.remove(&xid);
                 return Some(Due::Silent(xid));
@@ -170,7 +194,7 @@ impl ServerQueue {
             self.by_time.insert((found.next, xid));
             return Some(Due::Send(xid));
         }
-        if !may_send || self.outstanding.len() >= self.outstanding_max {
+        if !may_send || !self.has_room() {
             return None;
         }
         let Waiting { asked, xid } = self.waiting.pop_front()?;
