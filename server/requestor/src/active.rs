@@ -9,23 +9,30 @@
 //! Consider before a change:
 //! - Messages of the catch-up are not in the order of time, so their base-time does not count. If
 //!   the connection is lost then, the next one starts at the same time as this one.
-//! - If the history of a server does not reach back far enough, it sends DataMissing. Then a bulk
-//!   query on a second connection fills the gap, while changes continue to arrive.
+//! - A server that cannot send all missed changes sends DataMissing. Then `gaps` requests them,
+//!   while changes continue to arrive.
+//! - A server's clock can stop while the connection is open. A late message looks the same, so only
+//!   a new connection can measure the clock again.
 //! - Bindings arrive more than once, so the caller must reconcile them.
 
 use super::answer::{QueryStatus, Record, Reply, StatusReport};
-use super::bulk::{Task, bulk};
+use super::bulk::Task;
 use super::connection::ServerConnection;
 use super::error::RequestorError;
 use super::event::{BATCH_LEN, ConnectionNotice};
+use super::gaps::Gaps;
 use super::local_times;
 use super::protocol::Protocol;
 use super::query::QueryMode;
-use super::transactions::{ProtocolError, QueryOutcome};
+use super::transactions::ProtocolError;
 use server_wire::MessageType;
 use std::time::Duration;
-use tokio::task::JoinSet;
 use tokio::time::Instant;
+
+/// A message that arrives after this much silence has not waited behind others.
+const IDLE: Duration = Duration::from_secs(1);
+/// The largest error of a time that was converted to a server's clock, in seconds.
+const CONVERSION_ERROR_SECONDS: i64 = 3;
 
 /// The time from which changes are missing, by the clock of one server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -113,7 +120,10 @@ impl Resume {
             QueryStatus::DataMissing => match self.catching_up_from.take() {
                 // [A-31] [Y-31] The bulk query has the same start time, and the end time that the
                 // server names.
-                Some(start_time) => ActiveStep::Gap { start_time, end_time: base_time },
+                Some(start_time) => {
+                    self.latest = base_time.or(self.latest);
+                    ActiveStep::Gap { start_time, end_time: base_time }
+                }
                 None => ActiveStep::Alive,
             },
             _ => ActiveStep::Ended(status),
@@ -136,13 +146,15 @@ pub(super) async fn follow<F: Protocol>(
     query: F::Query,
     everything_first: bool,
 ) -> RequestorError {
-    let mut resume = Resume::from(F::start_time(&query));
-    let mut gaps = JoinSet::new();
-    let mut everything_first = everything_first;
+    let (local_start, server_start) = match std::mem::take(&mut task.has_local_times) {
+        true => (F::start_time(&query), None),
+        false => (None, F::start_time(&query)),
+    };
+    let (resume, gaps) = (Resume::from(server_start), Gaps::new(everything_first));
+    let mut following = Following { query, resume, local_start, gaps };
     loop {
         let began = Instant::now();
-        let mut following = Following { resume: &mut resume, gaps: &mut gaps, query: &query };
-        let error = following.attempt(&mut task, &mut everything_first).await;
+        let error = following.attempt(&mut task).await;
         if !may_follow_again(&error) {
             return error;
         }
@@ -158,17 +170,20 @@ fn may_follow_again(error: &RequestorError) -> bool {
     error.may_pass()
 }
 
-struct Following<'a, F: Protocol> {
-    resume: &'a mut Resume,
-    gaps: &'a mut JoinSet<()>,
-    query: &'a F::Query,
+struct Following<F: Protocol> {
+    query: F::Query,
+    resume: Resume,
+    /// The start time by the requestor's clock. It applies while there is no resume point: a DHCPv4
+    /// server without changes may send its first base-time only after a minute.
+    local_start: Option<u32>,
+    gaps: Gaps,
 }
 
-impl<F: Protocol> Following<'_, F> {
+impl<F: Protocol> Following<F> {
     /// Opens one connection and returns the reason why it ended.
-    async fn attempt(&mut self, task: &mut Task<F>, everything_first: &mut bool) -> RequestorError {
+    async fn attempt(&mut self, task: &mut Task<F>) -> RequestorError {
         let mut records = Vec::with_capacity(BATCH_LEN);
-        let ended = self.receive_changes(task, everything_first, &mut records).await;
+        let ended = self.receive_changes(task, &mut records).await;
         task.hand_on(&mut records).await;
         match ended {
             Err(error) => error,
@@ -179,35 +194,43 @@ impl<F: Protocol> Following<'_, F> {
     async fn receive_changes(
         &mut self,
         task: &mut Task<F>,
-        everything_first: &mut bool,
         records: &mut Vec<F::Record>,
     ) -> Result<StatusReport, RequestorError> {
-        if task.has_local_times {
-            let query = local_times::convert(task, QueryMode::Active, self.query).await?;
-            *self.resume = Resume::from(F::start_time(&query));
-            task.has_local_times = false;
+        if self.resume.latest().is_none() {
+            let query = F::over_tcp(&self.query, self.local_start, None);
+            let query = local_times::convert(task, QueryMode::Active, &query).await?;
+            self.resume = Resume::from(F::start_time(&query));
         }
         let xid = task.draw.xid() & F::XID_MASK;
         let mut connection =
             ServerConnection::open(task.server, &task.format, &task.settings, xid).await?;
         task.notice(ConnectionNotice::Connected { secure: task.settings.tls.is_some() }).await;
         // One active query on the connection, and nothing beside it.
-        let query = F::over_tcp(self.query, self.resume.begin(), None);
+        let query = F::over_tcp(&self.query, self.resume.begin(), None);
         let frame = task.format.encode(&query, QueryMode::Active, xid)?;
         connection.send(&frame, task.settings.data_timeout(task.format.dialect())).await?;
-        if std::mem::take(everything_first) {
-            self.fill(task, None, None).await;
-        }
+        self.local_start.get_or_insert((task.clock)().plus(-CONVERSION_ERROR_SECONDS).unix());
+        self.gaps.request_table(task, &self.query).await;
         let limit: Duration = task.settings.active_receive_timeout;
         let mut steps = Vec::new();
+        let mut was_idle = false;
         loop {
+            let waiting_since = Instant::now();
             connection.receive(limit).await?;
+            was_idle |= waiting_since.elapsed() >= IDLE && self.resume.catching_up_from.is_none();
             let received = (task.clock)();
             while let Some(reply) = connection.next_reply(received, task.index)? {
                 if F::xid(&reply) != xid {
                     return Err(task.protocol_error(ProtocolError::ForeignXid(F::xid(&reply))));
                 }
-                F::receive_active(self.resume, reply, &mut steps)
+                // [B-47] The next catch-up repeats this message, with times that can be converted.
+                if std::mem::take(&mut was_idle)
+                    && connection.clock().has_shifted()
+                    && !F::status(&reply).is_terminated()
+                {
+                    return Err(RequestorError::ClockShifted { server: task.server });
+                }
+                F::receive_active(&mut self.resume, reply, &mut steps)
                     .map_err(|error| task.protocol_error(error))?;
                 for step in steps.drain(..) {
                     match step {
@@ -215,7 +238,7 @@ impl<F: Protocol> Following<'_, F> {
                         ActiveStep::Alive => {}
                         ActiveStep::CaughtUp => task.notice(ConnectionNotice::CaughtUp).await,
                         ActiveStep::Gap { start_time, end_time } => {
-                            self.fill(task, Some(start_time), end_time).await;
+                            self.gaps.fill(task, &self.query, start_time, end_time).await;
                         }
                         ActiveStep::Ended(status) => return Ok(status),
                     }
@@ -226,28 +249,6 @@ impl<F: Protocol> Following<'_, F> {
             }
             task.hand_on(records).await;
         }
-    }
-
-    /// Requests the missing changes on a second connection, while this one continues.
-    async fn fill(&mut self, task: &mut Task<F>, start_time: Option<u32>, end_time: Option<u32>) {
-        task.notice(ConnectionNotice::Gap { start_time, end_time }).await;
-        let query = F::over_tcp(self.query, start_time, end_time);
-        let apart = Task { draw: task.draw.split(), ..task.clone() };
-        self.gaps.spawn(async move {
-            let report = bulk(apart.clone(), &[query]).await;
-            let refused = report.outcomes.into_iter().flatten().find_map(|outcome| match outcome {
-                QueryOutcome::Refused(status) => {
-                    Some(RequestorError::Refused { server: apart.server, status })
-                }
-                _ => None,
-            });
-            apart
-                .notice(match report.error.or(refused) {
-                    Some(error) => ConnectionNotice::GapLeft { error },
-                    None => ConnectionNotice::GapFilled,
-                })
-                .await;
-        });
     }
 }
 

@@ -3,7 +3,7 @@ use crate::QueryKey;
 use crate::answer::{ServerClock, ServerIndex, read};
 use crate::event::QueryEvent;
 use crate::query::{Dialect, QueryFormat};
-use crate::scripted::{NOW, ServerMessage, accept, listener, now, plan};
+use crate::scripted::{NOW, Peer, ServerMessage, accept, listener, now, plan};
 use crate::{Plan, ServerReport, follow as follow_all};
 use server_wire::Message;
 use tokio::net::TcpListener;
@@ -69,6 +69,8 @@ fn the_resume_point_follows_a_server_clock_that_went_back() {
     resume.receive(reply(status(1, CAUGHT_UP, 500))).expect("a valid message");
     resume.receive(reply(record(1, 1, 510))).expect("a valid message");
     assert_eq!(resume.begin(), Some(510));
+    resume.receive(reply(status(2, DATA_MISSING, 300))).expect("a valid message");
+    assert_eq!(resume.begin(), Some(300));
 }
 
 #[test]
@@ -200,7 +202,7 @@ async fn a_gap_is_filled_by_a_bulk_query_on_a_connection_of_its_own() {
     let results = run(&plan, script).await;
     assert_eq!(results.addresses, [1, 2]);
     let gap = "Gap { start_time: Some(100), end_time: Some(700) }";
-    assert_eq!(results.notices, [CONNECTED, gap, CONNECTED, "GapFilled"]);
+    assert_eq!(results.notices, [CONNECTED, gap, "GapFilled"]);
 }
 
 #[tokio::test(start_paused = true)]
@@ -219,6 +221,123 @@ async fn a_gap_that_cannot_be_filled_is_told() {
     let results = run(&plan, script).await;
     let last = results.notices.last().expect("something is told");
     assert!(last.starts_with("left: ") && last.contains("NotAllowed"), "{last}");
+}
+
+/// Keeps an active connection from timing out. The base-time fits the clock of these tests.
+async fn keep_alive(active: &mut Peer, xid: u32, base: u32) {
+    loop {
+        tokio::time::sleep(Duration::from_secs(10)).await;
+        active.send(&[status(xid, CONNECTION_ACTIVE, base)]).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_gap_is_requested_with_growing_pauses_until_the_reply_is_complete() {
+    // proves
+    let (listener, mut plan) = server().await;
+    // Paused time skips ahead while a socket is busy.
+    plan.tcp.active_receive_timeout = Duration::MAX / 4;
+    let script = async {
+        let mut active = accept(&listener, Dialect::Rfc).await;
+        let xid = active.query().await.xid;
+        active.send(&[status(xid, DATA_MISSING, 700)]).await;
+        let fill = async {
+            let began = Instant::now();
+            for attempt in 1..=12 {
+                let mut bulk = accept(&listener, Dialect::Rfc).await;
+                let xid = bulk.query().await.xid;
+                let code = if attempt < 12 { TERMINATED } else { 0 };
+                let done = ServerMessage::new(DONE, xid).with(151, [code]);
+                bulk.send(&[record(xid, attempt, 700), done]).await;
+                assert_eq!(bulk.receive().await, None);
+            }
+            assert!(began.elapsed().as_secs() > 1400, "{:?}", began.elapsed());
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        };
+        tokio::select! {
+            () = fill => {}
+            () = keep_alive(&mut active, xid, 700) => {}
+        }
+    };
+    let results = run(&plan, script).await;
+    assert_eq!(results.addresses, Vec::from_iter(1..=12));
+    let left = format!("left: {} says QueryTerminated", plan.servers[0]);
+    assert_eq!(results.notices[2..], [&left, "GapFilled"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_gap_covers_every_change_that_may_be_missing() {
+    // proves
+    for (everything_first, base, expected) in [(false, 50, 1), (true, 700, 1), (false, 700, 100)] {
+        let (listener, mut plan) = server().await;
+        plan.everything_first = everything_first;
+        let script = async {
+            let mut active = accept(&listener, Dialect::Rfc).await;
+            let mut xid = active.query().await.xid;
+            if everything_first {
+                let mut bulk = accept(&listener, Dialect::Rfc).await;
+                let done = ServerMessage::new(DONE, bulk.query().await.xid);
+                bulk.send(&[done]).await;
+            }
+            // The second gap arises while the first is still open.
+            for end in [base, base + 100] {
+                active.send(&[status(xid, DATA_MISSING, end)]).await;
+                let mut bulk = accept(&listener, Dialect::Rfc).await;
+                let filling = bulk.query().await;
+                assert_eq!(
+                    [154, 155].map(|code| filling.seconds(code)),
+                    [Some(expected), Some(end)]
+                );
+                active.send(&[status(xid, TERMINATED, end)]).await;
+                active = accept(&listener, Dialect::Rfc).await;
+                xid = active.query().await.xid;
+                // Closing it earlier would cause a retry before the active query reconnects.
+                drop(bulk);
+            }
+        };
+        run(&plan, script).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_connection_that_is_lost_before_the_first_message_leaves_no_gap() {
+    // proves
+    let (listener, mut plan) = server().await;
+    plan.queries[0].start_time = None;
+    let script = async {
+        let mut peer = accept(&listener, Dialect::Rfc).await;
+        assert_eq!(peer.query().await.seconds(154), None);
+        drop(peer);
+        let mut probe = accept(&listener, Dialect::Rfc).await;
+        let query = probe.query().await;
+        assert_eq!(query.seconds(154), Some(1));
+        probe.send(&[status(query.xid, DATA_MISSING, 5000)]).await;
+        let mut peer = accept(&listener, Dialect::Rfc).await;
+        assert_eq!(peer.query().await.seconds(154), Some(4997));
+    };
+    run(&plan, script).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_clock_that_shifts_is_measured_again_on_a_new_connection() {
+    // proves [B-47]
+    let (listener, plan) = server().await;
+    let script = async {
+        let mut peer = accept(&listener, Dialect::Rfc).await;
+        let xid = peer.query().await.xid;
+        peer.send(&[status(xid, CAUGHT_UP, 700)]).await;
+        tokio::time::sleep(Duration::from_secs(5)).await;
+        peer.send(&[record(xid, 1, 702)]).await;
+        tokio::time::sleep(Duration::from_secs(5)).await;
+        // The requestor's clock is constant here, so this one has lost 20 s.
+        peer.send(&[record(xid, 2, 680)]).await;
+        assert_eq!(peer.receive().await, None);
+        let mut peer = accept(&listener, Dialect::Rfc).await;
+        assert_eq!(peer.query().await.seconds(154), Some(702));
+    };
+    let results = run(&plan, script).await;
+    assert_eq!(results.addresses, [1]);
+    assert!(results.notices[2].contains("has shifted"), "{:?}", results.notices);
 }
 
 #[tokio::test(start_paused = true)]

@@ -62,7 +62,8 @@ pub struct Record {
     pub remote: bool,
     /// True if it comes from a reservation (draft of 2001).
     pub reservation: bool,
-    /// True if the times are relative to a base-time, so that they are exact to the second.
+    /// True if the times are exact to the second: they are relative to a base-time that agrees
+    /// with the requestor's clock.
     pub exact: bool,
     hlen: u8,
     htype: u8,
@@ -279,7 +280,9 @@ pub struct Reply {
 /// base-time of a connection, because that message has waited least in buffers.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ServerClock {
-    ahead_seconds: Option<i64>,
+    /// How far the first and the latest base-time were ahead of their arrival, in seconds.
+    first_ahead: Option<i64>,
+    latest_ahead: i64,
     corrects_small_skew: bool,
 }
 
@@ -290,23 +293,39 @@ const SKEW_IGNORED_SECONDS: i64 = 2;
 impl ServerClock {
     /// See [`TcpSettings::corrects_small_skew`](crate::TcpSettings::corrects_small_skew).
     pub(super) fn new(corrects_small_skew: bool) -> ServerClock {
-        ServerClock { ahead_seconds: None, corrects_small_skew }
+        ServerClock { corrects_small_skew, ..ServerClock::default() }
     }
 
     /// Returns a time of the server's clock by the requestor's clock.
     // RFC 6926 section 7.6 requires the conversion before any comparison.
     pub(super) fn own(&mut self, server_seconds: u32, received: UnixSeconds) -> UnixSeconds {
         let theirs = i64::from(server_seconds);
-        let ahead = *self.ahead_seconds.get_or_insert_with(|| {
-            let ahead = theirs - i64::from(received.unix());
-            if self.corrects_small_skew || ahead.abs() > SKEW_IGNORED_SECONDS { ahead } else { 0 }
-        });
-        UnixSeconds::from_unix(theirs - ahead)
+        self.latest_ahead = theirs - i64::from(received.unix());
+        self.first_ahead.get_or_insert(self.latest_ahead);
+        UnixSeconds::from_unix(theirs - self.correction())
+    }
+
+    /// Returns the seconds that are subtracted from the server's times.
+    fn correction(self) -> i64 {
+        let counts = |ahead: &i64| self.corrects_small_skew || ahead.abs() > SKEW_IGNORED_SECONDS;
+        self.first_ahead.filter(counts).unwrap_or(0)
+    }
+
+    /// True if the server's times need no correction, which can be wrong by a second.
+    pub(super) fn is_exact(self) -> bool {
+        self.correction() == 0
+    }
+
+    /// True if the latest base-time does not fit the first: a clock has stopped or jumped, or the
+    /// message was delayed.
+    pub(super) fn has_shifted(self) -> bool {
+        self.first_ahead
+            .is_some_and(|first| (self.latest_ahead - first).abs() > SKEW_IGNORED_SECONDS)
     }
 
     /// Converts a time from the requestor's clock to the server's clock.
     pub(super) fn server_time(self, local_seconds: u32) -> u32 {
-        UnixSeconds::from_unix(i64::from(local_seconds) + self.ahead_seconds.unwrap_or(0)).unix()
+        UnixSeconds::from_unix(i64::from(local_seconds) + self.correction()).unix()
     }
 }
 
@@ -332,11 +351,12 @@ pub fn read(
     }
     let base_time = message.u32_option(OptionCode::BASE_TIME);
     let sent_at = base_time.map_or(received, |seconds| clock.own(seconds, received));
+    let exact = base_time.is_some() && clock.is_exact();
     let server_identifier = message.server_identifier();
     Ok(Reply {
         xid: message.header.xid,
         message_type,
-        record: record(message, message_type, format, sent_at, server),
+        record: record(message, message_type, format, sent_at, exact, server),
         base_time,
         server_identifier,
         status: StatusReport::from_message(message, format),
@@ -349,6 +369,7 @@ fn record(
     message_type: MessageType,
     format: &QueryFormat,
     sent_at: UnixSeconds,
+    exact: bool,
     server: ServerIndex,
 ) -> Option<Record> {
     let address = message.header.ciaddr;
@@ -371,7 +392,7 @@ fn record(
         remote: data_source & DATA_SOURCE_REMOTE != 0,
         reservation: message_type == MessageType::DraftKnown
             && header.flags & format.numbers.flag_reservation != 0,
-        exact: message.option(OptionCode::BASE_TIME).is_some(),
+        exact,
         hlen: header.chaddr().len() as u8,
         htype: header.htype,
         chaddr: header.chaddr_field,

@@ -83,8 +83,8 @@ fn durations_become_moments_of_our_own_clock() {
     // A second or two is the time that the message took, and no difference of the clocks.
     check(Some(NOW - 2), [-102, -52, 18], true);
     check(Some(NOW + 2), [-98, -48, 22], true);
-    check(Some(NOW - 5000), [-100, -50, 20], true);
-    check(Some(NOW + 5000), [-100, -50, 20], true);
+    check(Some(NOW - 5000), [-100, -50, 20], false);
+    check(Some(NOW + 5000), [-100, -50, 20], false);
 }
 
 #[test]

@@ -9,7 +9,7 @@
 //! receives them a second time, and the collector replaces them. Servers read few queries at a
 //! time, so at most `queries_at_once` are outstanding.
 
-use super::answer::ServerIndex;
+use super::answer::{ServerIndex, StatusReport};
 use super::connection::{ServerConnection, TcpSettings};
 use super::draw::Draw;
 use super::error::RequestorError;
@@ -37,6 +37,8 @@ pub(super) struct Task<F: Protocol> {
     /// If true, a server that refuses a connection gets the queries over UDP, and no second
     /// attempt.
     pub(super) can_use_udp: bool,
+    /// If true, connections are not reported, because they would be taken for the active query's.
+    pub(super) fills_gap: bool,
 }
 
 impl<F: Protocol> Task<F> {
@@ -66,7 +68,8 @@ impl<F: Protocol> Task<F> {
 /// Sends the queries to one server, with the permitted number of attempts.
 pub(super) async fn bulk<F: Protocol>(mut task: Task<F>, queries: &[F::Query]) -> ServerReport {
     let report = ServerReport::new(task.server, QueryMode::Bulk, queries.len());
-    let mut answers = Answers { report, waiting: (0..queries.len()).collect() };
+    let mut answers =
+        Answers { report, waiting: (0..queries.len()).collect(), terminated: Vec::new() };
     let mut queries = queries.to_vec();
     let mut failed = 0;
     answers.report.error = loop {
@@ -89,6 +92,21 @@ pub(super) async fn bulk<F: Protocol>(mut task: Task<F>, queries: &[F::Query]) -
 struct Answers {
     report: ServerReport,
     waiting: VecDeque<usize>,
+    /// The queries that the server has ended early on this connection.
+    terminated: Vec<(usize, StatusReport)>,
+}
+
+impl Answers {
+    /// Handles the end of an answer. A server that may lack leases ends every answer early, so the
+    /// other queries continue on the same connection.
+    fn finish(&mut self, query: usize, outcome: QueryOutcome) {
+        match outcome {
+            QueryOutcome::Refused(status) if status.is_terminated() => {
+                self.terminated.push((query, status));
+            }
+            outcome => self.report.outcomes[query] = Some(outcome),
+        }
+    }
 }
 
 /// Sends the queries that have no complete answer, on one connection.
@@ -110,7 +128,13 @@ async fn attempt<F: Protocol>(
     // Complete records count, even if the connection fails later.
     task.hand_on(&mut records).await;
     answers.waiting.extend(transactions.outstanding());
-    done
+    let terminated = std::mem::take(&mut answers.terminated);
+    answers.waiting.extend(terminated.iter().map(|(query, _)| query));
+    // The status says more than the loss of the connection that may follow it.
+    match terminated.into_iter().next() {
+        Some((_, status)) => Err(RequestorError::Refused { server: task.server, status }),
+        None => done,
+    }
 }
 
 /// Returns the queries with their times on the server's clock. If the server refuses the probe for
@@ -147,7 +171,9 @@ async fn ask_and_receive<F: Protocol>(
     let mut parts = Vec::new();
     let mut connection =
         ServerConnection::open(task.server, &task.format, &task.settings, xid).await?;
-    task.notice(ConnectionNotice::Connected { secure: task.settings.tls.is_some() }).await;
+    if !task.fills_gap {
+        task.notice(ConnectionNotice::Connected { secure: task.settings.tls.is_some() }).await;
+    }
     loop {
         while transactions.outstanding_len() < task.settings.queries_at_once.max(1)
             && let Some(query) = answers.waiting.pop_front()
@@ -179,9 +205,7 @@ async fn ask_and_receive<F: Protocol>(
                         records.push(record);
                     }
                     AnswerPart::Record { .. } => answers.report.ignored_count += 1,
-                    AnswerPart::Complete { query, outcome } => {
-                        settle(task, answers, query, outcome)?
-                    }
+                    AnswerPart::Complete { query, outcome } => answers.finish(query, outcome),
                 }
             }
             if records.len() >= BATCH_LEN {
@@ -195,26 +219,6 @@ async fn ask_and_receive<F: Protocol>(
 impl<F: Protocol> Task<F> {
     fn may_half_close(&self) -> bool {
         self.settings.half_close && self.format.dialect() == super::query::Dialect::Draft
-    }
-}
-
-/// Handles the end of an answer. If the server ended it early, the query is sent again, whatever
-/// the reason was.
-fn settle<F: Protocol>(
-    task: &Task<F>,
-    answers: &mut Answers,
-    query: usize,
-    outcome: QueryOutcome,
-) -> Result<(), RequestorError> {
-    match outcome {
-        QueryOutcome::Refused(status) if status.is_terminated() => {
-            answers.waiting.push_back(query);
-            Err(RequestorError::Refused { server: task.server, status })
-        }
-        outcome => {
-            answers.report.outcomes[query] = Some(outcome);
-            Ok(())
-        }
     }
 }
 

@@ -169,6 +169,30 @@ async fn a_server_that_gives_up_is_left_alone_and_asked_again() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn terminated_replies_keep_their_records_and_do_not_cut_off_other_queries() {
+    // proves [B-51]
+    for (dialect, fail, option, value) in
+        [(Dialect::Draft, DRAFT_FAIL, 234, &b"\0\x05"[..]), (Dialect::Rfc, DONE, 151, &b"\x02"[..])]
+    {
+        let (listener, address) = listener().await;
+        let keys = (0..6_u8).map(|number| QueryKey::RelayId(vec![number]));
+        let mut plan = plan(QueryMode::Bulk, dialect, &[address], keys);
+        plan.tcp.attempts = 1;
+        let server = async {
+            let mut peer = accept(&listener, dialect).await;
+            for last in 0..6 {
+                let xid = peer.query().await.xid;
+                let end = ServerMessage::new(fail, xid).with(option, value);
+                peer.send(&[about(ACTIVE, xid, last), end]).await;
+            }
+        };
+        let (collected, _) = run(&plan, server).await;
+        assert_eq!(addresses(&collected), [0, 1, 2, 3, 4, 5]);
+        assert_eq!(error(&collected), Some(format!("{address} says QueryTerminated")));
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_stream_that_stands_still_is_dropped_after_the_data_timeout() {
     // proves [D-43] [B-45]
     for (dialect, seconds) in [(Dialect::Draft, 30), (Dialect::Rfc, 300)] {

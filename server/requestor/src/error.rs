@@ -278,6 +278,12 @@ pub enum RequestorError {
         /// The status in its answer.
         status: StatusReport,
     },
+    /// Active leasequery: the times on this connection can no longer be converted.
+    #[error("the clock of {server} has shifted relative to this host, or its updates were delayed")]
+    ClockShifted {
+        /// The server.
+        server: SocketAddr,
+    },
     /// The server does not use TLS.
     #[error("{server} refused TLS; check `leasequery.tls` in its configuration")]
     TlsRefused {
@@ -316,6 +322,7 @@ impl RequestorError {
             | RequestorError::Stalled { .. }
             | RequestorError::Closed { .. }
             | RequestorError::Broken { .. }
+            | RequestorError::ClockShifted { .. }
             | RequestorError::ForeignXid { .. } => true,
             RequestorError::Refused { status, .. } => status.is_terminated(),
             _ => false,

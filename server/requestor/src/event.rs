@@ -34,8 +34,7 @@ pub enum ConnectionNotice {
     },
     /// Active leasequery: all missed changes have arrived.
     CaughtUp,
-    /// Active leasequery: the history of the server does not reach back far enough. A bulk query
-    /// fills the gap.
+    /// Active leasequery: the server cannot send all missed changes. A bulk query fills the gap.
     Gap {
         /// Its first second, by the server's clock.
         start_time: Option<u32>,
@@ -44,7 +43,8 @@ pub enum ConnectionNotice {
     },
     /// The gap is filled.
     GapFilled,
-    /// The gap could not be filled, so the changes in it are unknown.
+    /// The gap could not be filled, so changes in it may be missing. If the error
+    /// [may pass](RequestorError::may_pass), the query is repeated until [`Self::GapFilled`].
     GapLeft {
         /// The reason.
         error: RequestorError,

@@ -19,12 +19,14 @@
 //! - `reconcile`: which record is newer.
 //! - `active`, with [`Resume`]: from when on changes are missing.
 //!
-//! `udp`, `connection`, `local_times`, `bulk` and `active` use sockets. The rules are those of
-//! role C in the groups D, L, Q, M, B, A and Y of `docs/reference/rules.md`.
+//! `udp`, `connection`, `local_times`, `bulk`, `active` and `gaps` use sockets. The rules are
+//! those of role C in the groups D, L, Q, M, B, A and Y of `docs/reference/rules.md`.
 //!
 //! A server may send wrong messages or fail in the middle of an answer. Its connection is then
 //! closed, the complete records count, and its [`ServerReport`] has the error. An address is
-//! unknown only if every server has answered.
+//! unknown only if every server has answered. A server that may lack leases, for example after a
+//! restore, sends those that it has and ends with QueryTerminated. Over UDP it does not reply about
+//! other addresses (DHCPv4), or replies UnspecFail (DHCPv6). See [`ServerReport::is_complete`].
 //!
 //! ```no_run
 //! use server_requestor::{Plan, Query, QueryKey, QueryMode, collect};
@@ -50,6 +52,7 @@ mod connection;
 mod draw;
 mod error;
 mod event;
+mod gaps;
 mod local_times;
 mod print;
 mod protocol;
@@ -129,7 +132,7 @@ pub struct Plan<F: Protocol = QueryFormat> {
     pub deadline: Option<Duration>,
     /// If true, the result also has the older records.
     pub keep_losers: bool,
-    /// Active leasequery: a bulk query for all bindings comes first.
+    /// Active leasequery: a bulk query for all bindings comes first, and again after each gap.
     pub everything_first: bool,
     /// If true, the start and end times of the queries refer to [`Plan::clock`], and are converted
     /// to each server's clock. This takes one additional connection for each query with a time.
@@ -189,6 +192,7 @@ impl<F: Protocol> Plan<F> {
             draw: draw.split(),
             sink,
             can_use_udp: !self.single_queries.is_empty(),
+            fills_gap: false,
         }
     }
 

@@ -17,8 +17,8 @@ use super::query::QueryMode;
 use super::transactions::ProtocolError;
 use std::time::Duration;
 
-/// The start time of a probe, in seconds since 1970.
-const EARLIEST: u32 = 1;
+/// The start time that selects every change, in seconds since 1970.
+pub(super) const EARLIEST: u32 = 1;
 
 /// How long to wait for the server to close the probe's connection. Until it does, the connection
 /// counts against the server's limit for this requestor.

@@ -18,8 +18,8 @@
 //! start-time-of-state, an active lease, the order of the servers.
 //!
 //! Consider before a change:
-//! - Times without a base-time may be wrong by a second, so a difference of one second decides
-//!   nothing there. All times were converted to the requestor's clock before.
+//! - All times were converted to the requestor's clock before. Without a base-time, or with one that
+//!   needed a correction, they may be wrong by a second, so that difference decides nothing.
 //! - A later record of the same server replaces its earlier one, whatever times they have.
 //! - Overlapping IPv6 prefixes are all stored, and compared when they are read. So the result does
 //!   not depend on the order of arrival. `v6/reconcile.rs` has the rules for DHCPv6.
@@ -137,7 +137,7 @@ pub struct Reconciler<R: Reconcile = Record> {
 /// The most servers in a plan.
 pub const SERVERS_MAX: usize = 64;
 
-/// Times without a base-time may differ by so much although they are the same.
+/// Times that are not exact may differ by so much although they are the same.
 pub(super) const DOUBT_SECONDS: i64 = 1;
 
 impl<R: Reconcile> Reconciler<R> {

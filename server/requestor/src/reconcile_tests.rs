@@ -71,6 +71,22 @@ fn a_second_is_no_clear_answer_without_a_base_time() {
 }
 
 #[test]
+fn ages_decide_between_servers_whose_clocks_are_hours_apart() {
+    // proves [B-47]
+    let said = |behind: i64, age| active().seconds(152, (NOW - behind) as u32).seconds(91, age);
+    for (behind_new, behind_old) in [(0, 7200), (7200, 0), (7200, 3600)] {
+        let (new, old) = (record(1, said(behind_new, 16)), record(0, said(behind_old, 26).mac(2)));
+        assert_eq!(better(&new, &old), (Ordering::Greater, Reason::LastTransaction));
+        let times = [new.last_transaction, old.last_transaction];
+        assert_eq!(times, [-16, -26].map(|seconds| Some(now().plus(seconds))));
+    }
+    // Each correction is rounded, so this may be one transaction, which the operator then revoked.
+    let revoked = said(7200, 11).with(156, [6]).seconds(153, 1);
+    let (revoked, active) = (record(0, revoked), record(1, said(7200, 10).seconds(153, 10)));
+    assert_eq!(better(&revoked, &active), (Ordering::Greater, Reason::LaterState));
+}
+
+#[test]
 fn what_a_server_says_later_replaces_what_it_said() {
     let said = |base: i64, cltt: u32| {
         record(0, active().seconds(152, (NOW + base) as u32).seconds(91, cltt))

@@ -13,6 +13,7 @@ use super::querier::{
     UdpQuerier, UdpServer,
 };
 use super::query::QueryMode;
+use super::transactions::QueryOutcome;
 use super::unix_seconds::UnixSeconds;
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
@@ -191,8 +192,16 @@ impl<F: Protocol> Run<'_, F> {
             // If nobody receives events any more, the run is over.
             let _ = self.task.sink.send(QueryEvent::Records(found.records)).await;
         }
-        if let Some(index) = index {
-            self.reports[place].outcomes[index] = Some(found.outcome);
+        let report = &mut self.reports[place];
+        match (index, found.outcome) {
+            (Some(index), outcome) => report.outcomes[index] = Some(outcome),
+            // The client's leases on another link are missing.
+            (None, QueryOutcome::Refused(status)) => {
+                report
+                    .error
+                    .get_or_insert(RequestorError::Refused { server: report.server, status });
+            }
+            (None, _) => {}
         }
     }
 }

@@ -24,7 +24,8 @@ pub struct Record6 {
     pub len: u8,
     /// The server that sent it.
     pub server: ServerIndex,
-    /// True if the times are relative to a base time, so that they are exact to the second.
+    /// True if the times are exact to the second: they are relative to a base time that agrees
+    /// with the requestor's clock.
     pub exact: bool,
     /// The time at which the server sent it.
     pub sent_at: UnixSeconds,
@@ -173,7 +174,7 @@ pub(super) fn read(
             address: *addresses_of(lease.address, lease.length).start(),
             len: lease.length,
             server,
-            exact: base_time.is_some(),
+            exact: base_time.is_some() && clock.is_exact(),
             sent_at,
             last_transaction: last_transaction(seconds_ago, sent_at),
             preferred_until: end(lease.preferred_seconds.min(lease.valid_seconds)),
