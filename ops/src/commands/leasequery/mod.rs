@@ -12,8 +12,8 @@ use anyhow::{Context, Result};
 use ops_daemon::error::chain;
 use server_requestor::{
     Collected, ConnectionNotice, Plan, Print, PrintedRecord, PrintedRecord6, Protocol, Query,
-    Query6, QueryEvent, QueryFormat, QueryFormat6, QueryKey, QueryMode, QueryOutcome, Reconciler,
-    ServerIndex, ServerReport, collect, follow,
+    Query6, QueryEvent, QueryFormat, QueryFormat6, QueryKey, QueryMode, QueryOutcome, QueryStatus,
+    Reconciler, ServerIndex, ServerReport, collect, follow,
 };
 use std::io;
 use std::process::ExitCode;
@@ -177,6 +177,9 @@ fn verdict<F: Family>(
             known_without_lease |= *outcome == Some(QueryOutcome::NothingLeased);
         }
     }
+    if let Some(warning) = incomplete_warning(reports) {
+        eprintln!("leasehold: {warning}");
+    }
     let complete_len = reports.iter().filter(|report| report.is_complete()).count();
     match (complete_len, known_len > 0 || known_without_lease) {
         (0, _) => ExitCode::FAILURE,
@@ -190,10 +193,26 @@ fn verdict<F: Family>(
     }
 }
 
+/// Names the servers without a complete reply, and says what that means for the result.
+fn incomplete_warning(reports: &[ServerReport]) -> Option<String> {
+    let incomplete = reports.iter().filter(|report| !report.is_complete());
+    let servers: Vec<_> = incomplete.map(|report| report.server.to_string()).collect();
+    (!servers.is_empty()).then(|| {
+        format!(
+            "{} did not answer completely, so leases may be missing or outdated; an address that \
+             is not shown as active may still be leased",
+            servers.join(" and ")
+        )
+    })
+}
+
 /// Returns the meaning of an answer that has more than records. The server's name precedes it.
 fn explain<F: Family>(query: &F::Query, outcome: &QueryOutcome) -> Option<String> {
     Some(match outcome {
         QueryOutcome::Complete => return None,
+        QueryOutcome::Refused(status) if status.status == QueryStatus::UnspecFail => {
+            format!("cannot tell whether there is a lease: {status}")
+        }
         QueryOutcome::Refused(status) => format!("refused the query: {status}"),
         QueryOutcome::NothingLeased => {
             "recognizes the queried client or address, but has no active lease for it".to_owned()
@@ -278,7 +297,12 @@ fn print_notice<F: Family>(plan: &Plan<F>, server: ServerIndex, notice: &Connect
             eprintln!("leasehold: {server}: received the missed lease updates")
         }
         ConnectionNotice::GapLeft { error } => {
-            eprintln!("leasehold: cannot retrieve the missed lease updates: {}", chain(error));
+            let next = if error.may_pass() { "retrying" } else { "giving up" };
+            eprintln!(
+                "leasehold: cannot retrieve the missed lease updates: {}; the output may lack \
+                 leases or their ends; {next}",
+                chain(error)
+            );
         }
     }
 }

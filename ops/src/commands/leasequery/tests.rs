@@ -1,4 +1,5 @@
 use super::*;
+use server_requestor::{QueryKey6, StatusReport};
 use std::net::{Ipv4Addr, SocketAddr};
 
 fn report(outcome: Option<QueryOutcome>) -> ServerReport {
@@ -51,6 +52,24 @@ fn nobody_knows_is_said_only_if_everybody_has_answered() {
     check(vec![Some(QueryOutcome::Shortened)], 5, 1);
     // The records of an incomplete answer are shown, but it is a failure.
     check(vec![None], 5, 1);
+}
+
+#[test]
+fn a_server_that_may_lack_leases_denies_nothing() {
+    let status = StatusReport { status: QueryStatus::UnspecFail, text: "".into() };
+    let inconclusive = QueryOutcome::Refused(status);
+    let query = Query6::from(QueryKey6::Link);
+    let explained = explain::<QueryFormat6>(&query, &inconclusive);
+    assert_eq!(explained.as_deref(), Some("cannot tell whether there is a lease: UnspecFail"));
+    let server = SocketAddr::from((Ipv4Addr::LOCALHOST, 547));
+    let reports = [
+        report(Some(QueryOutcome::Unknown)),
+        ServerReport { server, ..report(Some(inconclusive)) },
+    ];
+    assert_eq!(verdict::<QueryFormat6>(&[query], &reports, 0), ExitCode::FAILURE);
+    let warning = incomplete_warning(&reports).expect("a warning");
+    assert!(warning.starts_with("127.0.0.1:547 did not answer completely"), "{warning}");
+    assert_eq!(incomplete_warning(&reports[..1]), None);
 }
 
 #[test]
