@@ -108,6 +108,7 @@ const CLIENTS: &[Step] = &[
     Script("downstream", "tests/namespaces/downstream.sh"),
     Script("access", "tests/namespaces/access.sh"),
     Script("guard", "tests/namespaces/guard.sh"),
+    Script("incomplete", "tests/namespaces/incomplete.sh"),
 ];
 const RELAYED: Step = Script("relayed", "tests/namespaces/relayed.sh");
 const IRREGULAR: Step = Script("irregular", "tests/namespaces/irregular.sh");

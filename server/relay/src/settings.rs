@@ -55,6 +55,16 @@ impl ServerSet {
         self.0 |= others.0;
     }
 
+    /// Returns the set without these servers.
+    pub fn without(self, others: ServerSet) -> ServerSet {
+        ServerSet(self.0 & !others.0)
+    }
+
+    /// True if the set has no server.
+    pub fn is_empty(self) -> bool {
+        self.0 == 0
+    }
+
     /// True if a server is in both sets.
     pub fn overlaps(self, others: ServerSet) -> bool {
         self.0 & others.0 != 0

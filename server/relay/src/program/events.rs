@@ -136,6 +136,13 @@ pub const EVENTS: &[(&str, &str)] = &[
          [leasequery].",
     ),
     (
+        "bulk_leasequery_incomplete",
+        "A server ended its bulk leasequery reply with QueryTerminated, usually because it may lack \
+         leases after a restore or without a quorum. The relay agent uses the leases that it \
+         received, keeps its other subscribers, and repeats the query with a backoff of up to 10 \
+         minutes. Check the server's status.",
+    ),
+    (
         "changes_not_followed",
         "Active leasequery (RFC 7724) is unavailable on a server: the feature is disabled, not \
          permitted for this relay agent, or not supported. Unless another server provides it, the \

@@ -4,12 +4,15 @@
 //! (RFC 6926). So no change between them is missed. If a server does not support RFC 7724, single
 //! leases are queried before they end. If it does not support TCP, only single addresses are
 //! queried. For DHCPv6 these are RFC 7653 and RFC 5460.
+//!
+//! The records of a reply that ends early count, but it says nothing about other leases.
 
-use crate::boot_time::BootTime;
+use crate::program::bulk_polls::{BulkPolls, RETRY_MAX};
 use crate::program::clock::boot_time;
 use crate::program::device::{Relaying, SharedDevice};
 use crate::program::querying::{Origin, Scope, Server, WireRecord};
 use crate::program::supervisor::Supervisor;
+use crate::settings::ServerSet;
 use crate::tracking::{COMPARE_EVERY, Event};
 use server_requestor::{
     ConnectionNotice, Plan, Protocol, QueryEvent, QueryMode, QueryOutcome, RequestorError,
@@ -18,6 +21,7 @@ use server_requestor::{
 use std::cell::{Cell, RefCell};
 use std::collections::HashSet;
 use std::hash::Hash;
+use std::mem::discriminant;
 use std::rc::Rc;
 use std::time::Duration;
 use tokio::sync::Notify;
@@ -25,32 +29,43 @@ use tokio::time::{sleep, timeout};
 
 /// The time that the connection for changes has before the first query for everything.
 const CONNECT_FIRST: Duration = Duration::from_millis(200);
-/// The time until a server that failed gets the next query for everything: the first and the
-/// longest.
-const RETRY_FIRST: Duration = Duration::from_secs(1);
-const RETRY_MAX: Duration = Duration::from_secs(60);
-/// The shortest time after which a successful query for everything is repeated on request.
+/// The shortest time after which an answered query for everything is repeated on request.
 const REPEAT_AFTER: Duration = Duration::from_secs(5);
 
 /// The combined state of all servers.
 #[derive(Debug)]
 struct ServerStates<K> {
     servers_len: usize,
-    /// The number of servers that report their changes.
-    followed: Cell<usize>,
-    /// The number of failed queries for everything in a row.
+    /// The servers that report their changes.
+    followed: Cell<ServerSet>,
+    /// The servers that have ended their last reply early.
+    incomplete: Cell<ServerSet>,
+    /// The number of servers whose last query for everything did not complete.
     failed: Cell<usize>,
     /// The addresses that the first server named after the start.
     named: RefCell<Option<HashSet<K>>>,
 }
 
 impl<K: Copy + Eq + Hash> ServerStates<K> {
+    /// True if a server reports every change. One that may lack leases may also miss their ends.
+    fn is_followed(&self) -> bool {
+        !self.followed.get().without(self.incomplete.get()).is_empty()
+    }
+
     /// Returns the addresses that the first server named and this one did not, or the reverse.
     fn named_by_some(&self, named: HashSet<K>) -> Vec<K> {
         let mut first = self.named.borrow_mut();
         let first = first.get_or_insert_with(|| named.clone());
         first.symmetric_difference(&named).copied().collect()
     }
+}
+
+/// The end of a query for everything. The texts are for the log.
+enum Outcome {
+    Complete,
+    /// The server has sent QueryTerminated.
+    Incomplete(String),
+    Failed(String),
 }
 
 /// The connections to one server.
@@ -78,6 +93,57 @@ impl<F: Relaying> Session<F> {
             plan
         };
         F::tcp_queries(&device.tracker, scope, device.is_new).into_iter().map(plan).collect()
+    }
+
+    /// Adds this server to a set of [`ServerStates`], or removes it.
+    fn set_member(&self, set: &Cell<ServerSet>, is_member: bool) {
+        let server = ServerSet::of(self.position);
+        let mut servers = set.get().without(server);
+        if is_member {
+            servers.add(server);
+        }
+        set.set(servers);
+        self.device.borrow_mut().handle(Event::Followed(self.states.is_followed()));
+    }
+
+    /// Passes on the outcome of a query, and logs it if it differs from the `previous` one.
+    fn report(&self, previous: &Outcome, outcome: &Outcome) {
+        let Session { device, states, server, .. } = self;
+        let is_incomplete = matches!(outcome, Outcome::Incomplete(_));
+        device.borrow_mut().servers[self.position].may_lack_leases = is_incomplete;
+        device.borrow_mut().mark_selective_servers();
+        self.set_member(&states.incomplete, is_incomplete);
+        match outcome {
+            Outcome::Complete => device.borrow_mut().handle(Event::AllRecordsReceived),
+            Outcome::Incomplete(_) => device.borrow_mut().handle(Event::IncompleteRecordsReceived),
+            Outcome::Failed(_) => {}
+        }
+        if discriminant(previous) == discriminant(outcome) {
+            return;
+        }
+        match outcome {
+            Outcome::Complete => return states.failed.set(states.failed.get() - 1),
+            Outcome::Incomplete(error) => tracing::warn!(
+                event = "bulk_leasequery_incomplete",
+                %server,
+                error,
+                "this server may lack leases; the relay agent uses those that it received, keeps \
+                 its other subscribers, and sends a separate leasequery for each unknown address"
+            ),
+            Outcome::Failed(error) => tracing::warn!(
+                event = "bulk_leasequery_failed",
+                %server,
+                error,
+                "this server did not answer the bulk leasequery; the relay agent will send a \
+                 separate leasequery for each address"
+            ),
+        }
+        if matches!(previous, Outcome::Complete) {
+            states.failed.set(states.failed.get() + 1);
+            if states.failed.get() == states.servers_len {
+                device.borrow_mut().handle(Event::NoBulkLeasequery);
+            }
+        }
     }
 
     /// Adds records to the table, and returns their keys.
@@ -108,8 +174,10 @@ pub(crate) fn start<F: Relaying>(
     if !settings.leasequery.tcp {
         return device.borrow_mut().handle(Event::NoBulkLeasequery);
     }
-    let (servers, (followed, failed, named)) = (F::servers(&settings), Default::default());
-    let states = Rc::new(ServerStates { servers_len: servers.len(), followed, failed, named });
+    let servers = F::servers(&settings);
+    let (followed, incomplete, failed, named) = Default::default();
+    let states =
+        Rc::new(ServerStates { servers_len: servers.len(), followed, incomplete, failed, named });
     for (position, &server) in servers.iter().enumerate() {
         let (device, states, connected) = (Rc::clone(device), Rc::clone(&states), Notify::new());
         let session = Session { device, states, position, server, tls: tls.cloned(), connected };
@@ -144,16 +212,9 @@ async fn keep_following<F: Relaying>(session: &Session<F>) {
 
 /// Returns the error after which the requestor gave up.
 async fn follow_changes<F: Relaying>(session: &Session<F>) -> Option<RequestorError> {
-    let Session { device, states, connected, .. } = session;
+    let Session { states, connected, .. } = session;
     let plan = session.plans(Scope::Changes).pop()?;
-    let is_followed = Cell::new(false);
-    let set_followed = |now: bool| {
-        if is_followed.replace(now) != now {
-            let count = if now { states.followed.get() + 1 } else { states.followed.get() - 1 };
-            states.followed.set(count);
-            device.borrow_mut().handle(Event::Followed(count > 0));
-        }
-    };
+    let set_followed = |is_followed| session.set_member(&states.followed, is_followed);
     let ended = follow(&plan, |event| match event {
         QueryEvent::Records(records) => drop(session.take_records(Scope::Changes, &records)),
         QueryEvent::Notice(_, ConnectionNotice::Connected { .. }) => {
@@ -169,104 +230,92 @@ async fn follow_changes<F: Relaying>(session: &Session<F>) -> Option<RequestorEr
 }
 
 async fn fetch_all<F: Relaying>(session: &Session<F>) {
-    let Session { device, states, server, connected, .. } = session;
+    let Session { device, states, connected, .. } = session;
     let _ = timeout(CONNECT_FIRST, connected.notified()).await;
     let ask_again = Rc::clone(&device.borrow().ask_again);
-    let mut retry = RETRY_FIRST;
-    let mut has_failed = false;
-    // The time and the result of the last query that succeeded.
-    let mut before: Option<(BootTime, HashSet<F::Key>)> = None;
+    let mut polls = BulkPolls::new(boot_time());
+    let mut previous = Outcome::Complete;
+    let (mut has_replied, mut has_completed) = (false, false);
     loop {
         let (asked_at, is_due) = (boot_time(), ask_again.notified());
-        match fetch(session, Scope::Own).await {
-            Ok(named) => {
-                if std::mem::take(&mut has_failed) {
-                    states.failed.set(states.failed.get() - 1);
-                }
-                device.borrow_mut().handle(Event::AllRecordsReceived);
+        let (named, outcome) = fetch(session, Scope::Own).await;
+        session.report(&previous, &outcome);
+        let (retry, is_first) = match outcome {
+            Outcome::Complete => {
+                let is_first = !std::mem::replace(&mut has_completed, true);
+                let mut keys = if is_first { states.named_by_some(named.clone()) } else { vec![] };
                 // A lease that has ended at a server is missing from its next answer.
-                let addresses = match &before {
-                    None => states.named_by_some(named.clone()),
-                    Some((at, before)) => device.borrow().tracker.missing(&named, before, *at),
-                };
-                let is_first = before.replace((asked_at, named)).is_none();
-                device.borrow_mut().handle(Event::NamedBySome(addresses));
-                retry = RETRY_FIRST;
-                if is_first {
-                    // If a server does not support this query, single addresses are queried.
-                    let _ = fetch(session, Scope::Predecessor).await;
-                }
+                keys.extend(polls.completed(&device.borrow().tracker, asked_at, named));
+                device.borrow_mut().handle(Event::NamedBySome(keys));
+                (None, is_first)
+            }
+            Outcome::Incomplete(_) => (Some(polls.incomplete(named)), !has_replied),
+            Outcome::Failed(_) => (Some(polls.failed(named)), false),
+        };
+        if is_first {
+            has_replied = true;
+            // If a server does not support this query, single addresses are queried.
+            fetch(session, Scope::Predecessor).await;
+        }
+        let pause = async {
+            match (&outcome, retry) {
+                // Such a server may also end its active query again and again.
+                (Outcome::Incomplete(_), Some(retry)) => sleep(retry).await,
+                (_, Some(retry)) => drop(timeout(retry, connected.notified()).await),
                 // While a connection reports changes, a new query for everything is needed only
                 // after the connection was lost.
-                let pause = async {
+                (_, None) => {
                     while timeout(COMPARE_EVERY, connected.notified()).await.is_err()
-                        && states.followed.get() > 0
+                        && states.is_followed()
                     {}
-                };
-                tokio::select! {
-                    () = pause => {}
-                    // Flapping links must not cause an unbroken series of bulk leasequeries.
-                    () = is_due => sleep(asked_at.plus(REPEAT_AFTER).since(boot_time())).await,
                 }
             }
-            Err(error) => {
-                if !std::mem::replace(&mut has_failed, true) {
-                    states.failed.set(states.failed.get() + 1);
-                    tracing::warn!(
-                        event = "bulk_leasequery_failed",
-                        %server,
-                        error,
-                        "this server did not answer the bulk leasequery; the relay agent will send \
-                         a separate leasequery for each address"
-                    );
-                    if states.failed.get() == states.servers_len {
-                        device.borrow_mut().handle(Event::NoBulkLeasequery);
-                    }
-                }
-                tokio::select! {
-                    _ = timeout(retry, connected.notified()) => {}
-                    () = is_due => {}
-                }
-                retry = (retry * 2).min(RETRY_MAX);
+        };
+        tokio::select! {
+            () = pause => {}
+            // Flapping links must not cause an unbroken series of bulk leasequeries.
+            () = is_due => if !matches!(outcome, Outcome::Failed(_)) {
+                sleep(asked_at.plus(REPEAT_AFTER).since(boot_time())).await;
             }
         }
+        previous = outcome;
     }
 }
 
-/// Gets all records of a scope, and returns their keys. The error is a text for the log.
-async fn fetch<F: Relaying>(session: &Session<F>, scope: Scope) -> Result<HashSet<F::Key>, String> {
-    let plans = session.plans(scope);
-    let mut named = HashSet::new();
-    for (position, plan) in plans.into_iter().enumerate() {
-        let result =
+/// Gets the records of a scope. Returns their keys, and the outcome of the first query.
+async fn fetch<F: Relaying>(session: &Session<F>, scope: Scope) -> (HashSet<F::Key>, Outcome) {
+    let (mut named, mut first) = (HashSet::new(), None);
+    for plan in session.plans(scope) {
+        let outcome =
             run_plan(plan, |records| named.extend(session.take_records(scope, records))).await;
-        if position == 0 {
-            result?;
+        if matches!(first.get_or_insert(outcome), Outcome::Failed(_)) {
+            break;
         }
     }
-    Ok(named)
+    (named, first.unwrap_or(Outcome::Complete))
 }
 
-async fn run_plan<F: Protocol>(
-    mut plan: Plan<F>,
-    mut take: impl FnMut(&[F::Record]),
-) -> Result<(), String> {
+async fn run_plan<F: Protocol>(mut plan: Plan<F>, mut take: impl FnMut(&[F::Record])) -> Outcome {
     plan.tcp.attempts = 1;
     let reports = stream(&plan, |event| {
         if let QueryEvent::Records(records) = event {
             take(&records);
         }
     });
-    let reports = reports.await.map_err(|error| error.to_string())?;
-    match reports.into_iter().next() {
-        Some(ServerReport { error: Some(error), .. }) => Err(describe(&error)),
-        Some(ServerReport { outcomes, .. }) => match outcomes.into_iter().next().flatten() {
-            Some(QueryOutcome::Refused(status)) => {
-                Err(format!("the server refused the query: {status}"))
+    match reports.await.map(|reports| reports.into_iter().next()) {
+        Ok(Some(ServerReport { error: Some(error), .. })) | Err(error) => match &error {
+            RequestorError::Refused { status, .. } if status.is_terminated() => {
+                Outcome::Incomplete(describe(&error))
             }
-            _ => Ok(()),
+            _ => Outcome::Failed(describe(&error)),
         },
-        None => Err("no server was queried".to_owned()),
+        Ok(Some(ServerReport { outcomes, .. })) => match outcomes.into_iter().next().flatten() {
+            Some(QueryOutcome::Refused(status)) => {
+                Outcome::Failed(format!("the server refused the query: {status}"))
+            }
+            _ => Outcome::Complete,
+        },
+        Ok(None) => Outcome::Failed("no server was queried".to_owned()),
     }
 }
 

@@ -7,6 +7,7 @@
 mod access;
 mod access_socket;
 mod access_sockets;
+mod bulk_polls;
 pub(crate) mod clock;
 pub mod config;
 pub mod control;

@@ -46,6 +46,8 @@ pub(crate) trait Querying: Family {
     fn single_query(tracker: &Tracker<Self>, key: Self::Key) -> Query<Self>;
     /// Returns the leases in an answer. `None` if it does not say whether there are any.
     fn records_in(answer: &Answer<Self>) -> Option<&[WireRecord<Self>]>;
+    /// True if the server permits the query, but cannot tell whether there is a lease.
+    fn is_inconclusive(answer: &Answer<Self>) -> bool;
     /// True if the server that gave this answer manages the address.
     fn is_authoritative(answer: &Answer<Self>) -> bool;
 

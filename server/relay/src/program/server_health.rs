@@ -10,6 +10,9 @@ const SILENT_AFTER: Duration = Duration::from_secs(10);
 /// A leasequery without an answer ends within this time.
 const QUERY_TIME: Duration = Duration::from_secs(17);
 
+/// The time for which the outcome of a leasequery over UDP describes its server.
+const RECENT: Duration = Duration::from_secs(60);
+
 /// The state of one DHCP server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct ServerHealth<A = SocketAddrV4> {
@@ -19,7 +22,13 @@ pub(crate) struct ServerHealth<A = SocketAddrV4> {
     pub(crate) is_silent: bool,
     /// The time of its last answer of any kind.
     pub(crate) answered_at: Option<BootTime>,
-    /// True if it has left a leasequery over UDP unanswered while it ran, and answered none since.
+    /// True if it has ended its last bulk reply early.
+    pub(crate) may_lack_leases: bool,
+    /// The time of its last answer to a leasequery over UDP.
+    query_answered_at: Option<BootTime>,
+    /// The last time at which it left a leasequery over UDP unanswered while it ran.
+    query_ignored_at: Option<BootTime>,
+    /// True if nothing explains that: it has neither answered other queries nor lacked leases.
     has_ignored_query: bool,
     /// True if the operator was told that it ignores leasequeries.
     is_reported: bool,
@@ -33,6 +42,9 @@ impl<A> ServerHealth<A> {
             asked_at: None,
             is_silent: false,
             answered_at: None,
+            may_lack_leases: false,
+            query_answered_at: None,
+            query_ignored_at: None,
             has_ignored_query: false,
             is_reported: false,
         }
@@ -58,7 +70,19 @@ impl<A> ServerHealth<A> {
     /// about leasequeries.
     pub(crate) fn query_ended(&mut self, now: BootTime, has_answer: bool) {
         let has_run = self.answered_at.is_some_and(|at| now.since(at) <= QUERY_TIME);
-        self.has_ignored_query = !has_answer && (has_run || self.has_ignored_query);
+        if has_answer {
+            self.query_answered_at = Some(now);
+        } else if has_run {
+            self.query_ignored_at = Some(now);
+        }
+        let is_explained = self.may_lack_leases || is_recent(self.query_answered_at, now);
+        self.has_ignored_query = !is_explained && (has_run || self.has_ignored_query);
+    }
+
+    /// True if the server supports leasequery, but does not reply about every address.
+    pub(crate) fn is_selective(&self, now: BootTime) -> bool {
+        self.may_lack_leases
+            || self.query_answered_at.is_some() && is_recent(self.query_ignored_at, now)
     }
 
     /// True if the server answers DHCP, but no leasequery.
@@ -77,6 +101,10 @@ impl<A> ServerHealth<A> {
         let is_late = self.asked_at.is_some_and(|asked_at| now.since(asked_at) >= SILENT_AFTER);
         is_late && !std::mem::replace(&mut self.is_silent, true)
     }
+}
+
+fn is_recent(time: Option<BootTime>, now: BootTime) -> bool {
+    time.is_some_and(|time| now.since(time) <= RECENT)
 }
 
 #[cfg(test)]
@@ -111,5 +139,24 @@ mod tests {
         assert!(health.begins_to_ignore_queries() && !health.begins_to_ignore_queries());
         health.query_ended(at(118), true);
         assert!(!health.ignores_queries());
+    }
+
+    #[test]
+    fn a_server_that_ignores_only_some_queries_is_selective_and_not_misconfigured() {
+        let at = |seconds: i64| BootTime(seconds * 1000);
+        let mut health = ServerHealth::new(SERVER);
+        health.answered(at(0));
+        health.query_ended(at(1), false);
+        assert!(!health.is_selective(at(1)), "it may not support leasequery");
+        health.query_ended(at(2), true);
+        health.query_ended(at(14), false);
+        assert!(health.is_selective(at(14)) && !health.ignores_queries());
+        health.query_ended(at(100), false);
+        assert!(!health.is_selective(at(100)), "it is down");
+
+        let mut restored = ServerHealth { may_lack_leases: true, ..ServerHealth::new(SERVER) };
+        restored.answered(at(0));
+        restored.query_ended(at(1), false);
+        assert!(restored.is_selective(at(80_000)) && !restored.ignores_queries());
     }
 }

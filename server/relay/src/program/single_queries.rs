@@ -7,8 +7,8 @@ use crate::program::querying::{Answer, Origin, Querying};
 use crate::settings::ServerSet;
 use crate::tracking::{Event, JointAnswer, Tracker};
 use server_requestor::{
-    Authenticator, Draw, QuerierOutput, QuerierSettings, QueryId, ReceivedReply, UdpQuerier,
-    UdpServer,
+    Authenticator, Draw, QuerierOutput, QuerierSettings, QueryId, ReceivedReply, ServerIndex,
+    UdpQuerier, UdpServer,
 };
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -75,6 +75,7 @@ impl<F: Querying> SingleQueries<F> {
 impl<F: Relaying> Device<F> {
     /// Queries all servers.
     pub(crate) fn ask(&mut self, key: F::Key, asker: Asker<F>) {
+        self.mark_selective_servers();
         let query = F::single_query(&self.tracker, key);
         match self.queries.querier.ask(querier_time(boot_time()), query) {
             Ok(id) => drop(self.queries.open.insert(id, (key, asker))),
@@ -84,6 +85,16 @@ impl<F: Relaying> Device<F> {
                     // Otherwise the query would stay open, and block all later ones.
                     self.take(Event::QueryEnded { key, answer: JointAnswer::default() });
                 }
+            }
+        }
+    }
+
+    /// Keeps the queries flowing to servers that reply only about the leases that they have.
+    pub(crate) fn mark_selective_servers(&mut self) {
+        let now = boot_time();
+        for (index, health) in (0..).zip(&self.servers) {
+            if health.is_selective(now) {
+                self.queries.querier.mark_selective(querier_time(now), ServerIndex(index));
             }
         }
     }
@@ -134,10 +145,12 @@ impl<F: Relaying> Device<F> {
     }
 
     fn take_answer(&mut self, id: QueryId, server: usize, answer: &Answer<F>) {
-        let has_answered = F::records_in(answer).is_some();
+        let is_inconclusive = F::is_inconclusive(answer);
+        let has_answered = is_inconclusive || F::records_in(answer).is_some();
         self.servers[server].query_ended(boot_time(), has_answered);
         match self.queries.open.get(&id) {
-            _ if !has_answered => {}
+            _ if !has_answered => self.mark_selective_servers(),
+            _ if is_inconclusive => self.take(Event::ServerAnswered),
             None | Some((_, Asker::Probe)) => self.take(Event::ServerAnswered),
             Some(&(key, _)) => {
                 self.take(Event::Answer { key, records: self.records_of(server, key, answer) })

@@ -17,8 +17,8 @@ use std::fmt::{Display, Write};
 use std::net::IpAddr;
 
 const TOO_MANY_QUERIES: &str = "too many queries are pending; try again in a minute\n";
-pub(crate) const NO_ANSWER: &str =
-    "no answer; check that the server permits leasequeries from this relay agent";
+pub(crate) const NO_ANSWER: &str = "no answer; check that the server permits leasequeries from this relay agent, and that its \
+     lease data is complete";
 
 /// The texts that differ by address family.
 pub(crate) trait Describing: Relaying {
@@ -163,6 +163,9 @@ fn guard_note(mode: GuardMode) -> &'static str {
 fn server_state<A>(health: &ServerHealth<A>, requestor: impl Display) -> String {
     match (health.is_silent, health.answered_at.is_some()) {
         (true, _) => "NOT RESPONDING".to_owned(),
+        _ if health.may_lack_leases => {
+            "answers, but its lease data may be INCOMPLETE: check the server's status".to_owned()
+        }
         _ if health.ignores_queries() => {
             format!(
                 "answers DHCP requests, but NOT LEASEQUERIES: configure the server to permit \
@@ -256,6 +259,13 @@ mod tests {
     use crate::drop_reason::RelayDropReason;
     use crate::v4::concentrator::V4;
     use crate::v6::concentrator::V6;
+
+    #[test]
+    fn a_server_that_may_lack_leases_is_shown() {
+        let mut health = ServerHealth::new(());
+        health.may_lack_leases = true;
+        assert!(server_state(&health, "10.9.0.1").contains("INCOMPLETE"));
+    }
 
     #[test]
     fn message_counts_keep_their_released_format() {

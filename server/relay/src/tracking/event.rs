@@ -19,13 +19,15 @@ pub(crate) enum Event<'a, F: Family> {
     Answer { key: F::Key, records: Vec<F::Record> },
     /// Every server has answered an [`Action::Ask`] or timed out.
     QueryEnded { key: F::Key, answer: JointAnswer<F::Record> },
-    /// A server answered a leasequery that the tracker did not request.
+    /// A server replied to a leasequery, but the reply has nothing for the table.
     ServerAnswered,
     /// A server has sent all records of this concentrator.
     AllRecordsReceived,
+    /// A server has ended its bulk reply early, because it may lack leases.
+    IncompleteRecordsReceived,
     /// Some of the servers that sent all their records did not name these leases.
     NamedBySome(Vec<F::Key>),
-    /// No server answers bulk leasequeries, so leases are queried one by one.
+    /// No server completes bulk leasequeries, so leases are queried one by one.
     NoBulkLeasequery,
     /// True if a server reports every change by active leasequery, so that changes need no queries.
     Followed(bool),

@@ -3,7 +3,8 @@
 //! For half a second, or until a server has sent all its records, single addresses are not queried.
 //! If there was no table and no server answers within three seconds, all packets are permitted
 //! until one answers. A server that answers only DHCP counts too, because the table then fills with
-//! the clients' next messages.
+//! the clients' next messages. After the first answer, the filter closes within a fixed time, however
+//! incomplete the table is. Refused packets then cause the queries for the rest.
 
 use super::Sender;
 use crate::boot_time::BootTime;
@@ -17,6 +18,10 @@ pub(crate) const OPEN_AFTER: Duration = Duration::from_secs(3);
 const CLOSE_AFTER: Duration = Duration::from_secs(5);
 /// An open filter closes after this time if servers answer DHCP, but no leasequery.
 const CLOSE_AFTER_DHCP: Duration = Duration::from_secs(10);
+/// An open filter closes at most this long after the first answer, even if answers continue.
+const CLOSE_AFTER_MAX: Duration = Duration::from_secs(60);
+/// An open filter closes at most this long after an incomplete bulk reply.
+const CLOSE_AFTER_INCOMPLETE: Duration = Duration::from_secs(10);
 /// The most refused packets that wait.
 const HELD_MAX: usize = 16_384;
 
@@ -29,6 +34,8 @@ pub(crate) struct Recovery<K> {
     is_open: bool,
     /// The time at which packets are filtered again, if no further lease is found.
     closes_at: Option<BootTime>,
+    /// The latest value of `closes_at`.
+    closes_by: BootTime,
     has_all_records: bool,
     held: Vec<(K, Sender)>,
 }
@@ -50,6 +57,7 @@ impl<K: Copy + Ord> Recovery<K> {
             opens_at: may_open.then(|| now.plus(OPEN_AFTER)),
             is_open: false,
             closes_at: None,
+            closes_by: BootTime::NEVER,
             has_all_records: false,
             held: Vec::new(),
         }
@@ -77,8 +85,15 @@ impl<K: Copy + Ord> Recovery<K> {
     pub(crate) fn server_answered(&mut self, now: BootTime) {
         self.opens_at = None;
         if self.is_open {
-            self.closes_at = Some(now.plus(CLOSE_AFTER));
+            self.closes_by = self.closes_by.min(now.plus(CLOSE_AFTER_MAX));
+            self.closes_at = Some(now.plus(CLOSE_AFTER).min(self.closes_by));
         }
+    }
+
+    /// Records that a server has sent the records that it has, but may lack others.
+    pub(crate) fn incomplete_received(&mut self, now: BootTime) {
+        self.closes_by = self.closes_by.min(now.plus(CLOSE_AFTER_INCOMPLETE));
+        self.server_answered(now);
     }
 
     /// Records that a server has answered a client. Returns true if the servers must be queried

@@ -30,7 +30,7 @@ pub(crate) struct Sweep<K> {
 impl<K> Sweep<K> {
     pub(super) const STOPPED: Self = Sweep { step_at: None, round: None };
 
-    /// True while no server answers bulk leasequeries.
+    /// True while no server completes bulk leasequeries.
     pub(crate) fn is_running(&self) -> bool {
         self.step_at.is_some()
     }

@@ -93,6 +93,7 @@ impl<F: Family> Tracker<F> {
             Event::QueryEnded { key, answer } => self.query_ended(now, key, answer),
             Event::ServerAnswered => self.recovery.server_answered(now),
             Event::AllRecordsReceived => self.all_records_received(now),
+            Event::IncompleteRecordsReceived => self.recovery.incomplete_received(now),
             Event::NamedBySome(keys) => self.ask_about_each(now, keys),
             Event::NoBulkLeasequery => {
                 self.sweep.start(now);

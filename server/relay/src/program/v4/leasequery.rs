@@ -50,6 +50,11 @@ impl Querying for V4 {
         }
     }
 
+    /// DHCPv4 has no such reply. The server sends none.
+    fn is_inconclusive(_: &ServerAnswer) -> bool {
+        false
+    }
+
     fn is_authoritative(answer: &ServerAnswer) -> bool {
         matches!(answer, ServerAnswer::Known { .. })
     }

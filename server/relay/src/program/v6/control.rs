@@ -11,7 +11,7 @@ use crate::tracking::Table;
 use crate::v6::concentrator::{Concentrator6, V6};
 use crate::v6::leases::VpnPrefix;
 use server_guard::Ipv6Prefix;
-use server_requestor::{Record6, ServerAnswer6, UnixSeconds};
+use server_requestor::{QueryStatus, Record6, ServerAnswer6, UnixSeconds};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
@@ -66,6 +66,9 @@ impl Describing for V6 {
         let answer = match answer {
             ServerAnswer6::Known(records) => records.iter().find_map(lease),
             ServerAnswer6::Unknown | ServerAnswer6::NotConfigured | ServerAnswer6::Links(_) => None,
+            ServerAnswer6::Refused(status) if status.status == QueryStatus::UnspecFail => {
+                Some(format!("the server cannot tell whether the address is leased: {status}"))
+            }
             ServerAnswer6::Refused(status) => {
                 Some(format!("the server refused the query: {status}"))
             }

@@ -8,7 +8,7 @@ use crate::v6::concentrator::{Concentrator6, V6};
 use crate::v6::leases::VpnPrefix;
 use crate::v6::moves::RelayedClient;
 use server_guard::Ipv6Prefix;
-use server_requestor::{Query6, QueryFormat6, QueryKey6, Record6, ServerAnswer6};
+use server_requestor::{Query6, QueryFormat6, QueryKey6, QueryStatus, Record6, ServerAnswer6};
 use std::net::SocketAddrV6;
 
 /// A device with more links asks for all leases of a server, instead of those of each link.
@@ -44,6 +44,10 @@ impl Querying for V6 {
             ServerAnswer6::Unknown | ServerAnswer6::NotConfigured => Some(&[]),
             ServerAnswer6::Links(_) | ServerAnswer6::Refused(_) | ServerAnswer6::Missing(_) => None,
         }
+    }
+
+    fn is_inconclusive(answer: &ServerAnswer6) -> bool {
+        matches!(answer, ServerAnswer6::Refused(report) if report.status == QueryStatus::UnspecFail)
     }
 
     fn is_authoritative(answer: &ServerAnswer6) -> bool {
