@@ -1,6 +1,6 @@
 //! Draws conclusions from the servers' answers, and decides when to query again.
 
-use super::order::SAME_TIME;
+use super::order::{Order, SAME_TIME, order};
 use super::queries::{NOT_LEASED_KEPT, UNANSWERED_KEPT, UNKNOWN_KEPT};
 use super::sweep::Sweep;
 use super::{Action, Family, JointAnswer, Report, SubscriberState, Table, Tracker};
@@ -15,6 +15,8 @@ pub(crate) const ASK_DOUBTFUL_EVERY: Duration = Duration::from_millis(5);
 const QUERY_NAMED_BY_SOME_EVERY: Duration = Duration::from_millis(1);
 /// The time until the next query about a doubtful lease, until all servers have answered.
 pub(crate) const ASK_DOUBTFUL_AFTER: Duration = Duration::from_secs(300);
+/// A record whose lease ends this much earlier lacks a renewal. Rounding explains less.
+const MISSED_RENEWAL: Duration = Duration::from_secs(10);
 
 impl<F: Family> Tracker<F> {
     pub(super) fn take_records(
@@ -46,6 +48,26 @@ impl<F: Family> Tracker<F> {
         true
     }
 
+    /// Notes that a server reports an active lease that is older than the one in the table. If it
+    /// knew the newer one, it has lost data, as in a restore, and its denial no longer counts.
+    /// A record of the same client must also end earlier, because some servers do not store a
+    /// renewal that leaves the end unchanged.
+    pub(crate) fn note_outdated(
+        &mut self,
+        key: F::Key,
+        server: ServerSet,
+        is_same_client: bool,
+        (last_transaction, ends): (Option<BootTime>, BootTime),
+    ) {
+        let is_outdated = self.leases.covering(key).is_some_and(|held| {
+            order(held.last_transaction, last_transaction) == Order::Earlier
+                && (!is_same_client || held.ends.since(ends) >= MISSED_RENEWAL)
+        });
+        if is_outdated {
+            self.leases.remove_known_to(key, server);
+        }
+    }
+
     pub(super) fn query_ended(
         &mut self,
         now: BootTime,
@@ -53,7 +75,7 @@ impl<F: Family> Tracker<F> {
         answer: JointAnswer<F::Record>,
     ) {
         let Some(asked_at) = self.queries.asked_at(key) else { return };
-        let kept = match (answer.is_complete, answer.managed_by == ServerSet::default()) {
+        let kept = match (answer.is_complete, answer.managed_by.is_empty()) {
             (false, _) => UNANSWERED_KEPT,
             (true, false) => NOT_LEASED_KEPT,
             (true, true) => UNKNOWN_KEPT,
@@ -78,18 +100,22 @@ impl<F: Family> Tracker<F> {
     ) {
         let held = self.leases.covering(key).filter(|held| held.state != SubscriberState::Static);
         let Some(held) = held else { return };
-        // A server that had the lease, and lacks it before its expiry, has ended it.
-        let is_revoked =
-            held.known_to.overlaps(answer.managed_by) && held.ends > now.plus(SAME_TIME);
+        // [Z-19] A server that had a lease, and lacks it before its expiry, has ended it. Any server
+        // may have renewed a lease that has expired or is from an earlier run.
+        let is_running = held.state == SubscriberState::Leased && held.ends > now.plus(SAME_TIME);
+        let has_ended = match answer.is_complete {
+            true => !is_running || !held.known_to.is_empty(),
+            false => is_running && held.known_to.overlaps(answer.managed_by),
+        };
         if held.last_transaction > Some(asked_at.minus(SAME_TIME)) {
             // The servers may have answered before they had the lease.
             self.queries.plan(key, now.plus(SAME_TIME));
-        } else if answer.is_complete || is_revoked {
+        } else if has_ended {
             self.leases.remove(key);
             // The record of another client may have lost against the removed lease.
             self.take_records(now, answer.records, Some(key));
         } else {
-            // A silent server may have granted a lease that the others have not heard of.
+            // The servers that deny the lease may never have heard of it, or may have lost it.
             self.queries.plan(key, now.plus(ASK_DOUBTFUL_AFTER));
         }
     }

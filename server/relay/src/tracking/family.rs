@@ -91,6 +91,8 @@ pub(crate) trait Table<K>: Default {
     /// Returns the leases after this key in ascending order, or all of them.
     fn after(&self, key: Option<K>) -> impl Iterator<Item = (K, LeaseStatus)>;
     fn remove(&mut self, key: K);
+    /// Removes a server from [`LeaseStatus::known_to`].
+    fn remove_known_to(&mut self, key: K, server: ServerSet);
     /// Returns the time at which the next lease expires or must be checked.
     fn next_wake(&self) -> Option<BootTime>;
 }
@@ -101,7 +103,7 @@ pub(crate) struct LeaseStatus {
     pub(crate) state: SubscriberState,
     pub(crate) ends: BootTime,
     pub(crate) last_transaction: Option<BootTime>,
-    /// The servers that have reported the lease.
+    /// The servers that have reported the lease, and no outdated record since.
     pub(crate) known_to: ServerSet,
 }
 

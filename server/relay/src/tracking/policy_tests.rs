@@ -1,6 +1,6 @@
 //! Tests of the shared policy. Each body runs for both families.
 
-use super::test_rig::{Lease, Rig, TestFamily};
+use super::test_rig::{LEASE_TIME, Lease, Rig, TestFamily};
 use super::{Event, Report};
 use crate::fixture::mac;
 use crate::settings::{InterfaceIndex, ServerSet};
@@ -37,6 +37,12 @@ both_families! {
     leases_are_polled_without_bulk_leasequery,
     during_an_outage_only_a_server_that_knew_a_lease_revokes_it,
     redundant_agent_may_name_the_link_differently,
+    restored_server_does_not_bring_back_the_former_client,
+    server_that_has_lost_a_renewal_cannot_revoke_the_lease,
+    unstored_renewal_does_not_prevent_a_revocation,
+    silence_keeps_a_lease_until_its_limit,
+    guard_closes_in_time_although_answers_continue,
+    incomplete_reply_leaves_the_rest_to_single_queries,
 }
 
 both_families! {
@@ -170,6 +176,78 @@ fn during_an_outage_only_a_server_that_knew_a_lease_revokes_it<F: TestFamily>(mu
     assert_eq!(rig.wait(46), [2, 3, 4, 5]);
     (2..=5).for_each(|number| rig.end_query(number, &[], ServerSet::of(0), false));
     assert_eq!([2, 3, 4, 5].map(|it| rig.holder(it)), [None, Some(3), Some(4), Some(5)]);
+}
+
+// proves [Z-19]
+fn restored_server_does_not_bring_back_the_former_client<F: TestFamily>(mut rig: Rig<F>) {
+    let (former, current) = (Lease { client: 6, ..rig.lease(7, 900) }, rig.lease(7, 60));
+    rig.receive(&[current]);
+    // The former lease is in the backup, and later expires.
+    for records in [&[former][..], &[]] {
+        rig.tracker.recheck(rig.now, F::key(7));
+        rig.answer(7, records);
+        assert_eq!(rig.holder(7), Some(7));
+    }
+}
+
+// proves [Z-19]
+fn server_that_has_lost_a_renewal_cannot_revoke_the_lease<F: TestFamily>(mut rig: Rig<F>) {
+    let (in_backup, renewed) = (rig.lease(7, 1860), rig.lease(7, 60));
+    for (records, holder) in [([renewed, in_backup], Some(7)), ([in_backup, renewed], None)] {
+        rig.receive(&records);
+        rig.tracker.recheck(rig.now, F::key(7));
+        rig.answer(7, &[]);
+        assert_eq!(rig.holder(7), holder);
+    }
+}
+
+fn unstored_renewal_does_not_prevent_a_revocation<F: TestFamily>(mut rig: Rig<F>) {
+    let lease = rig.lease(7, 60);
+    rig.receive(&[lease]);
+    let times = (Some(rig.lease(7, 600).renewed), lease.renewed.plus(LEASE_TIME));
+    rig.tracker.note_outdated(F::key(7), ServerSet::of(0), true, times);
+    rig.tracker.recheck(rig.now, F::key(7));
+    rig.answer(7, &[]);
+    assert_eq!(rig.holder(7), None);
+}
+
+fn silence_keeps_a_lease_until_its_limit<F: TestFamily>(mut rig: Rig<F>) {
+    rig.receive(&[rig.lease(7, 0)]);
+    rig.handle(Event::IncompleteRecordsReceived);
+    rig.handle(Event::NoBulkLeasequery);
+    let mut asked_count = 0;
+    for minute in 1..=121 {
+        for number in rig.wait(60) {
+            asked_count += 1;
+            rig.handle(Event::QueryEnded { key: F::key(number), answer: Default::default() });
+        }
+        assert!(minute >= 60 || rig.holder(7) == Some(7), "minute {minute}");
+    }
+    assert!(asked_count >= 59 && rig.holder(7).is_none(), "{asked_count}");
+}
+
+fn guard_closes_in_time_although_answers_continue<F: TestFamily>(first: Rig<F>) {
+    for (mut rig, event, limit) in
+        [(first, Event::IncompleteRecordsReceived, 10), (Rig::new(), Event::ServerAnswered, 60)]
+    {
+        rig.wait(100);
+        rig.handle(event);
+        for _ in 0..limit {
+            assert!(rig.is_open);
+            rig.handle(Event::ServerAnswered);
+            rig.wait(1);
+        }
+        assert!(!rig.is_open);
+    }
+}
+
+fn incomplete_reply_leaves_the_rest_to_single_queries<F: TestFamily>(mut rig: Rig<F>) {
+    rig.refuse(9);
+    rig.handle(Event::IncompleteRecordsReceived);
+    assert_eq!((rig.wait(100), rig.is_open), (vec![9], false));
+    rig.end_query(9, &[Lease { server: 1, ..rig.lease(9, 60) }], ServerSet::of(1), false);
+    assert_eq!(rig.holder(9), Some(9));
+    assert!(!rig.tracker.recovery.is_complete() && rig.reports.is_empty());
 }
 
 fn redundant_agent_may_name_the_link_differently<F: TestFamily>(mut rig: Rig<F>) {

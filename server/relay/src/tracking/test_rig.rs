@@ -19,7 +19,7 @@ use server_guard::Ipv6Prefix;
 use server_wire::v6::RelayLayers;
 use std::time::Duration;
 
-const LEASE_TIME: Duration = Duration::from_secs(3600);
+pub(super) const LEASE_TIME: Duration = Duration::from_secs(3600);
 
 /// A server's record of a lease on the link of sub0.
 #[derive(Clone, Copy)]

@@ -33,6 +33,10 @@ impl Concentrator {
         {
             self.note_rival(now, address, &holder, &rival, verdict == Verdict::Record);
         }
+        if record.is_leased {
+            let times = (record.last_transaction, record.ends);
+            self.note_outdated(address, record.server, is_of_holder, times);
+        }
         match verdict {
             Verdict::Record if record.is_leased => {
                 if self.check_not_ended(now, address, record.last_transaction) {

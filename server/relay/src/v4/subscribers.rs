@@ -110,6 +110,12 @@ impl Table<SubscriberAddress> for Subscribers {
         self.set(address, None);
     }
 
+    fn remove_known_to(&mut self, address: SubscriberAddress, server: ServerSet) {
+        if let Some(entry) = self.by_address.get_mut(&address) {
+            entry.known_to = entry.known_to.without(server);
+        }
+    }
+
     fn next_wake(&self) -> Option<BootTime> {
         self.wakes.first().map(|(wake_at, _)| *wake_at)
     }

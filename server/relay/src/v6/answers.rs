@@ -54,6 +54,14 @@ impl Concentrator6 {
         let Some(ends) = record.ends.filter(|ends| *ends > now) else {
             return self.merge_ended(now, record);
         };
+        let overlapping = self.leases.overlapping(key);
+        let clients = overlapping.map(|(held_key, held)| (held_key, held.may_be_of(&record.duid)));
+        // A client may renew its address and the prefix around it separately.
+        let clients =
+            clients.filter(|&(held_key, is_same_client)| held_key == key || !is_same_client);
+        for (held_key, is_same_client) in clients.collect::<Vec<_>>() {
+            self.note_outdated(held_key, record.server, is_same_client, (time, ends));
+        }
         if !self.check_not_ended(now, key, time) {
             return;
         }

@@ -6,7 +6,7 @@ use super::exchanges::Exchanges;
 use super::leases::{Attachment, KernelChange, KernelEntry, Lease6, Leases6, VpnPrefix};
 use crate::boot_time::BootTime;
 use crate::drop_reason::RelayDropReason;
-use crate::settings::{ConcentratorSettings, GuardMode, InterfaceIndex, ServerSet};
+use crate::settings::{ConcentratorSettings, GuardMode, InterfaceIndex};
 use crate::tracking::refusals::{PacketRefusal, RefusalReason};
 use crate::tracking::{
     FOUND_KEPT, Family, JointAnswer, LOAD_GUARD_EVERY, Sender, SubscriberState, Tracker,
@@ -206,9 +206,8 @@ impl Family for V6 {
         let Some(held) = tracker.leases.get(key) else { return false };
         // ISC dhcpd, which has no bulk leasequery, answers NotConfigured for all leases outside its
         // address pools, including delegated prefixes.
-        let cannot_tell = tracker.sweep.is_running()
-            && answer.is_complete
-            && answer.managed_by == ServerSet::default();
+        let cannot_tell =
+            tracker.sweep.is_running() && answer.is_complete && answer.managed_by.is_empty();
         let mut active = answer.records.iter().filter(|it| it.key == key && it.ends > Some(now));
         !cannot_tell
             && !active.any(|it| held.may_be_of(&it.duid) && !tracker.may_have_moved(held, it))

@@ -160,6 +160,12 @@ impl Table<VpnPrefix> for Leases6 {
         }
     }
 
+    fn remove_known_to(&mut self, key: VpnPrefix, server: ServerSet) {
+        if let Some(lease) = self.by_prefix.get_mut(&key) {
+            lease.known_to = lease.known_to.without(server);
+        }
+    }
+
     fn next_wake(&self) -> Option<BootTime> {
         self.by_end.first().map(|(at, _)| *at)
     }
