@@ -7,7 +7,7 @@ use crate::dhcid::{dhcid, owners};
 use crate::limits::RIVALS_LEN_MAX;
 use replication_ledger::{
     Binding, ClientDnsNames, ClientKey, DnsResult, LeaseKey, LedgerView, NameEntry, PastTime,
-    Reserved, Timestamp, label_hash,
+    Reserved, label_hash,
 };
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -195,7 +195,8 @@ mod tests {
         let mut lease = Details6::new(vpn, Prefix6::single(address), duid, 1);
         lease.device.set_link(link.parse().unwrap());
         let Bind { client, details, .. } = Bind::ipv6(key, client, Default::default(), lease);
-        let (state, cltt) = (BindingState::Active, PastTime::at(Timestamp(number.into())));
+        let (state, cltt) =
+            (BindingState::Active, PastTime::at(replication_ledger::Timestamp(number.into())));
         table.put(Binding {
             address: key,
             client: client.clone(),
