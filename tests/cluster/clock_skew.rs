@@ -20,16 +20,26 @@ use crate::advice::{has_no_problem, problem};
 /// clock would end the leases at once.
 const LEASE: Duration = Duration::from_secs(15);
 
+/// Compiles C source into a library for `LD_PRELOAD`, and returns its path.
+pub(crate) fn preloaded(folder: &Path, name: &str, text: &str) -> Result<String> {
+    let (source, library) = (folder.join(format!("{name}.c")), folder.join(format!("{name}.so")));
+    fs::write(&source, text)?;
+    let mut compiler = Command::new("cc");
+    compiler.args(["-shared", "-fPIC", "-O2", "-o"]).arg(&library).arg(&source);
+    let output = compiler.output().context("no C compiler")?;
+    ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    Ok(library.display().to_string())
+}
+
+/// Returns a library that changes the wall clock of a process by so many seconds.
+pub(crate) fn skewed_clock(folder: &Path, seconds: i64) -> Result<String> {
+    let text = format!("#define SKEW ({seconds})\n{}", include_str!("skewed_clock.c"));
+    preloaded(folder, &format!("skewed_clock{seconds}"), &text)
+}
+
 /// Changes the wall clock that the member sees after its next starts by so many seconds.
 fn skew(member: &mut MemberProcess, folder: &Path, seconds: i64) -> Result<()> {
-    let source = folder.join("skewed_clock.c");
-    let library = folder.join(format!("skewed_clock{seconds}.so"));
-    fs::write(&source, include_str!("skewed_clock.c"))?;
-    let mut compiler = Command::new("cc");
-    compiler.args(["-shared", "-fPIC", "-O2"]).arg(format!("-DSKEW=({seconds})"));
-    let output = compiler.arg("-o").arg(&library).arg(&source).output().context("no C compiler")?;
-    ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    member.set_environment("LD_PRELOAD", &library.display().to_string());
+    member.set_environment("LD_PRELOAD", &skewed_clock(folder, seconds)?);
     Ok(())
 }
 

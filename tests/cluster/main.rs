@@ -44,6 +44,7 @@ mod names;
 mod names6;
 mod oidc_provider;
 mod older_disk;
+mod outages;
 mod own_host;
 mod packets;
 mod prefix_delegation;

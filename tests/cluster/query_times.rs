@@ -1,4 +1,4 @@
-//! Queries by time after a restore, when the cluster's clock is behind the time of day.
+//! Queries by time after a restore, when the lease clock is behind the time of day.
 
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -60,8 +60,8 @@ fn start_and_end_times_refer_to_the_local_clock_after_a_restore() -> Result<()> 
             let line = format!("leasequery --server {server} --all {times}");
             let output = member.command(&line.split(' ').collect::<Vec<_>>())?;
             let found = String::from_utf8_lossy(&output.stdout).contains(&address);
-            let expected = (is_listed, Some(if is_listed { 0 } else { 3 }));
-            ensure!((found, output.status.code()) == expected, "{line}: {output:?}");
+            // The server may lack leases, so no reply is complete.
+            ensure!((found, output.status.code()) == (is_listed, Some(1)), "{line}: {output:?}");
         }
     }
     Ok(())

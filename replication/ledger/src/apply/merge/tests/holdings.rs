@@ -279,7 +279,8 @@ fn a_transaction_during_an_outage_of_the_log_keeps_its_true_time() {
         let mut cluster = Cluster::without_b();
         cluster.commit(A, Command::RaiseVersion { version: Version(version) });
         (cluster.now, cluster.ahead) = (NOW + 3010, 590);
-        cluster.merge_after(journaled(&cluster, 5, (3100, 3500), 6600), 3600, 0);
+        let record = journaled(&cluster, 5, (3100, 3500), 6600);
+        cluster.merge_after(JournalRecord { since: ran(3100), ..record }, 3600, 0);
         cluster.merge_after(released(journaled(&cluster, 6, (3200, 3300), 0)), 3600, 0);
         // A later outage moves nothing.
         (cluster.now, cluster.ahead) = (NOW + 3020, 9000);
