@@ -59,7 +59,7 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         name: "ConflictHidden",
         breaks: "a conflict is not kept",
         file: "replication/ledger/src/apply/merge.rs",
-        text: r#"                self.keep_conflict(&arrived);
+        text: r#"                self.keep_conflict(&arrived, false);
 "#,
         by: "",
         noticed: Noticed::Story("FalselyAsserted"),
@@ -239,9 +239,8 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         name: "NamesStay",
         breaks: "O-58: names stay when the promise is over",
         file: "replication/ledger/src/apply.rs",
-        text: r#"        self.end_names(address);
-        Ok(Outcome::Done { count: 1 })"#,
-        by: "        Ok(Outcome::Done { count: 1 })",
+        text: "self.end_names(address);",
+        by: "",
         noticed: Noticed::Story("CrashBeforeOutcome"),
     },
     Mutation {

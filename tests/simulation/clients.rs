@@ -240,6 +240,7 @@ impl World {
             details: Details::relayed(Octets::from(&[1, 1, *circuit][..])),
             classes: Default::default(),
             names: RequestedNames::Names(Box::new(self.dns_names(key))),
+            is_renewal: false,
         })
     }
 

@@ -60,6 +60,7 @@ impl World {
                 details: Details::relayed(Octets::from(&[1, 1, self.clients[client].circuit][..])),
                 classes: Default::default(),
                 names: RequestedNames::Unsaid,
+                is_renewal: false,
             }),
         };
         let Some(bind) = bind else { return };

@@ -30,6 +30,7 @@ use crate::{
 
 mod config_preview;
 mod configure;
+mod conflict;
 mod dns_names;
 mod dual_stack;
 mod epoch;
@@ -48,8 +49,9 @@ mod transfer;
 mod vacate;
 
 pub use config_preview::ConfigPreview;
+pub use conflict::{Displacement, new_conflict};
 pub use import::{may_announce_import, may_import};
-pub use resume::{is_new_conflict, may_adopt};
+pub use resume::may_adopt;
 pub use transfer::may_transfer;
 
 /// Applies the log entry at `index`. Returns one list of outcomes for each proposal, with one
@@ -404,7 +406,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             return Err(Refusal::PromisedSince);
         }
         // [AV-Q13] The lease stays active, so it still counts towards the limits of its line.
-        let in_use_until = self.earlier_identity_until(address);
+        let in_use_until = transfer::earlier_identity_until(self.table, address);
         if in_use_until.is_some() && event == BindingEvent::Release {
             return Ok(Outcome::Done { count: 0 });
         }
@@ -460,6 +462,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             self.lease_ended(address);
         }
         self.end_names(address);
+        self.close_conflict(address);
         Ok(Outcome::Done { count: 1 })
     }
 

@@ -34,8 +34,8 @@ mod types;
 pub mod view;
 
 pub use apply::{
-    ConfigPreview, apply, is_new_conflict, may_adopt, may_announce_import, may_bind, may_import,
-    may_promise, may_transfer,
+    ConfigPreview, Displacement, apply, may_adopt, may_announce_import, may_bind, may_import,
+    may_promise, may_transfer, new_conflict,
 };
 pub use cluster::buckets::{BUCKETS_LEN, BucketMap, bucket_of};
 pub use cluster::console_sessions::{ConsoleSession, ConsoleSessions};

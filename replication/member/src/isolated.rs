@@ -281,6 +281,7 @@ impl Isolated {
             details: binding.details.clone(),
             classes: binding.classes.clone(),
             names: RequestedNames::Unsaid,
+            is_renewal: false,
         };
         let end = now.lease.plus_seconds(quarantine_seconds.unwrap_or(0));
         Ok(JournalRecord {
@@ -325,7 +326,7 @@ impl Isolated {
             names: bind.names.clone(),
             first: None,
         };
-        JournalRecord { first: journal.first_of(&record), ..record }
+        JournalRecord { first: journal.first_of(&record, bind.is_renewal), ..record }
     }
 
     /// Shows a record in the view from now on. Returns the number of the record that it replaces on

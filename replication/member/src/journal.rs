@@ -309,10 +309,23 @@ impl Journal {
 
     /// Returns the first transaction of the holding that a new record belongs to.
     // [AV-J2] A record that replaces others keeps the time of the first.
-    pub(crate) fn first_of(&self, record: &JournalRecord) -> Option<FirstTransaction> {
+    pub(crate) fn first_of(
+        &self,
+        record: &JournalRecord,
+        is_renewal: bool,
+    ) -> Option<FirstTransaction> {
         let before = self.records.get(&record.address);
-        let now = FirstTransaction { at: record.cltt, off_millis: record.off_millis };
-        before.filter(|before| before.is_continued_by(record)).map_or(Some(now), |it| it.first)
+        let JournalRecord { cltt: at, off_millis, .. } = *record;
+        let first = match before.filter(|before| before.is_continued_by(record)) {
+            Some(before) => before.first?,
+            None => FirstTransaction { at, off_millis, has_restarted: Some(false) },
+        };
+        // [AV-Q13] Later renewals must not hide that the client has restarted.
+        Some(if is_renewal {
+            first
+        } else {
+            FirstTransaction { has_restarted: Some(true), ..first }
+        })
     }
 
     /// The binding that results from the record of an address, if it is newer than the applied one.

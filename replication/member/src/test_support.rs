@@ -23,5 +23,6 @@ pub(crate) fn bind(address: LeaseKey) -> Command {
         details: Details::default(),
         classes: Default::default(),
         names: RequestedNames::Unsaid,
+        is_renewal: false,
     }))
 }

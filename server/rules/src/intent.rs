@@ -17,7 +17,7 @@ pub enum Intent<'m> {
     Reply(ReplyPlan<'m>),
     /// Propose this command. `ack` is encoded now and sent when [`crate::answer`] permits it.
     Promise {
-        /// The `Bind` to propose.
+        /// The promise to propose, or the report of a conflict, which leads to a DHCPNAK.
         command: Command,
         /// The DHCPACK, if the promise is committed.
         ack: LeaseAck<'m>,

@@ -13,6 +13,10 @@ pub const DEMANDED_PROBE_MILLIS: u16 = 500;
 /// client after a power failure, and a conflict is unlikely.
 pub const UNCONFIRMED_PROBE_MILLIS: u16 = 100;
 
+/// For this time after a transfer, a renewal of the old identity is no conflict, in milliseconds. The
+/// device may have sent it before it changed its identity.
+pub const DELAYED_RENEWAL_MILLIS: i64 = 500;
+
 /// The most offers of one member at one time. Beyond that, the oldest is dropped.
 pub const OFFERS_MAX: usize = 200_000;
 

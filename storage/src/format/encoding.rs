@@ -171,7 +171,7 @@ pub fn decode_settings(bytes: &[u8]) -> Result<Settings, StorageError> {
 /// Encodes a journal record.
 pub fn encode_journal_record(version: Version, record: &JournalRecord) -> Vec<u8> {
     let mut writer = Writer { version, bytes: encode_in(version, record) };
-    if let Some(first) = record.first.filter(|_| !v6::is_positional(version)) {
+    if let Some(first) = super::records::first_in(version, record) {
         first.write(&mut writer).expect("every version after 6 has it");
     }
     writer.bytes

@@ -267,6 +267,13 @@ fn samples(version: Version) -> Vec<(&'static str, Vec<u8>)> {
         samples.push(("commands", entry(all_commands)));
         samples.push(("host", sample(host(), |it| encode_host(version, it), decode_host)));
     }
+    if version >= ledger::Conflict::OPEN_SINCE {
+        let mut globals = ledger::Globals { version, ..encoding::tests::globals() };
+        let conflict = &mut globals.conflict_events[0];
+        conflict.is_of_transfer = true;
+        globals.open_conflicts.insert(conflict.address, conflict.until);
+        samples.push(("open-conflict", sample(globals, encode_globals, decode_globals)));
+    }
     samples
 }
 
@@ -289,13 +296,20 @@ fn tokens_cannot_be_proposed_before_version_7() {
 }
 
 #[test]
-fn the_times_of_a_merge_for_the_history_come_with_version_7() {
+fn a_merge_has_as_much_of_its_first_transaction_as_the_version_stores() {
     let (sent_at, off_millis) = (ledger::RunningTime(9), 5);
-    let first = Some(ledger::FirstTransaction { at: ledger::RunningTime(7), off_millis: 3 });
-    let record = ledger::JournalRecord { first, ..journal_record() };
-    let merge = ledger::Merge { record, follows: 1, sent_at, is_over: false, off_millis };
+    let merge_with = |has_restarted| {
+        let at = ledger::RunningTime(7);
+        let first = Some(ledger::FirstTransaction { at, off_millis: 3, has_restarted });
+        let record = ledger::JournalRecord { first, ..journal_record() };
+        ledger::Merge { record, follows: 1, sent_at, is_over: false, off_millis }
+    };
+    let merge = merge_with(Some(false));
     let without = ledger::Merge { record: journal_record(), off_millis: 0, ..merge.clone() };
-    for (version, expected) in [(Version(6), without), (Version(7), merge.clone())] {
+    for (version, expected) in
+        [(6, without), (7, merge_with(None)), (8, merge_with(None)), (9, merge.clone())]
+    {
+        let version = Version(version);
         let record = encoding::encode_journal_record(version, &merge.record);
         assert_eq!(encoding::decode_journal_record(&record).ok().as_ref(), Some(&expected.record));
         let read = encoding::decode_merge(&encoding::encode_merge(version, &merge));

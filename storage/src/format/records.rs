@@ -13,14 +13,15 @@ use replication_ledger::{
     BucketMap, Checksum, Class, ClientKey, ClientRules, Command, Condition, Conditional,
     ConfigChange, ConfiguredKeys, Conflict, ContactLoss, Displaced, DnsKey, DnsKeyAlgorithm,
     DnsResult, DnsSettings, DnsZone, DraftNumbers, EventId, EventKind, Field, Fingerprint,
-    FirstTransaction, Globals, HardwareAddress, Hook, Host, HostChange, ImportedLease, LeaseKeys,
-    LeasePart, LeaseTimeOverrides, LeaseTimes, LeasequeryDialect, LeasequeryKind, LeasequerySecret,
-    LeasequerySettings, LogTime, LossyRecovery, MemberId, MemberRecord, Merge, MessageRates,
-    NameRules, Octets, OptionValue, OwnershipMap, PacketRules, Part, PartnerDown, PastTime,
-    PoolRules, Prefix, Proposal, Question, Registration, ReplacedHost, RequestorSettings,
-    Reservation, ReservationKey, Resumed, Role, RunningTime, Salt, SecretHash, Sending, Session,
-    Settings, Spaces, Step, Subnet, SubnetDescription, TakeOver, Test, Timestamp, Token, TokenRole,
-    Tokens, VendorClass, Version, Vpn, VpnAddress, VpnNumber, VpnRange, WallClock,
+    FirstTransaction, Globals, HardwareAddress, Hook, Host, HostChange, ImportedLease,
+    JournalRecord, LeaseKeys, LeasePart, LeaseTimeOverrides, LeaseTimes, LeasequeryDialect,
+    LeasequeryKind, LeasequerySecret, LeasequerySettings, LogTime, LossyRecovery, MemberId,
+    MemberRecord, Merge, MessageRates, NameRules, Octets, OptionValue, OwnershipMap, PacketRules,
+    Part, PartnerDown, PastTime, PoolRules, Prefix, Proposal, Question, Registration, ReplacedHost,
+    RequestorSettings, Reservation, ReservationKey, Resumed, Role, RunningTime, Salt, SecretHash,
+    Sending, Session, Settings, Spaces, Step, Subnet, SubnetDescription, TakeOver, Test, Timestamp,
+    Token, TokenRole, Tokens, VendorClass, Version, Vpn, VpnAddress, VpnNumber, VpnRange,
+    WallClock,
 };
 use replication_ledger::{
     AddressPool6, Class6, ClassFamily, ClassLimits6, ClientRules6, Conditional6, ConsoleSession,
@@ -42,12 +43,13 @@ fields! {
         since 8: 28 recent_ends, 29 join_tokens, 30 drain_plans, 31 console_sessions,
             32 authority_names, 33 initial_duid, 34 transferred, 35 subnet_ids,
             36 kerberos_faults;
+        since 9: 37 open_conflicts;
     }
     ConfiguredKeys { since 7: 1 pools, 2 reservations; }
     AnnouncedImport { since 7: 1 index, 2 until, 3 ranges; }
     Resumed { since 7: 1 at, 2 base_index, 3 until, 4 outdated_until, 5 displaced, 6 ipv6_until; }
     Displaced { since 7: 1 client, 2 until; }
-    FirstTransaction { since 7: 1 at, 2 off_millis; }
+    FirstTransaction { since 7: 1 at, 2 off_millis; since 9: 3 has_restarted; }
     Tokens { since 7: 1 by_hash, 2 withdrawn, 3 removed_index; }
     Token {
         since 7: 1 name, 2 role, 3 member, 4 is_adopted, 5 expires_seconds, 6 used_seconds, 7 label;
@@ -300,7 +302,7 @@ plain! { DrainPlan, JoinTokens, MemberChange, Prefix6, Range6, RecentEnds }
 plain! {
     AddressRange, Bind, BucketMap, Checksum, ClientKey, ConfigChange, ContactLoss, DnsResult,
     EventId, Fingerprint, HardwareAddress, ImportedLease, LogTime, LossyRecovery, MemberId,
-    Octets, OwnershipMap, PartnerDown, PastTime, Prefix, RunningTime, SecretHash, Session, Timestamp, VecDeque<Conflict>,
+    Octets, OwnershipMap, PartnerDown, PastTime, Prefix, RunningTime, SecretHash, Session, Timestamp,
     Vpn, VpnAddress, VpnNumber, VpnRange, WallClock, Spaces, Salt, LeaseKeys, Registration,
 }
 
@@ -327,13 +329,42 @@ impl Stored for Proposal {
     }
 }
 
+/// From version 9 on, the list is followed by the cause of each conflict.
+impl Stored for VecDeque<Conflict> {
+    fn write(&self, writer: &mut Writer) -> Result<(), TooNew> {
+        writer.plain(self);
+        if writer.version >= Conflict::OPEN_SINCE {
+            self.iter().for_each(|conflict| writer.plain(&conflict.is_of_transfer));
+        }
+        Ok(())
+    }
+
+    fn read(reader: &mut Reader<'_>) -> Result<Self, Unreadable> {
+        let mut conflicts: Self = reader.plain()?;
+        if reader.version >= Conflict::OPEN_SINCE {
+            for conflict in &mut conflicts {
+                conflict.is_of_transfer = reader.plain()?;
+            }
+        }
+        Ok(conflicts)
+    }
+}
+
+/// Returns as much of a record's first transaction as this version stores. A journal may be handed
+/// over to a cluster with an older version, which merges it without the rest.
+pub(super) fn first_in(version: Version, record: &JournalRecord) -> Option<FirstTransaction> {
+    let first = record.first.filter(|_| !v6::is_positional(version))?;
+    let has_restarted = first.has_restarted.filter(|_| version >= Conflict::OPEN_SINCE);
+    Some(FirstTransaction { has_restarted, ..first })
+}
+
 /// The times for the history follow the form of version 6. That version merges without them.
 impl Stored for Merge {
     fn write(&self, writer: &mut Writer) -> Result<(), TooNew> {
         writer.plain(self);
         match v6::is_positional(writer.version) {
             true => Ok(()),
-            false => (self.record.first, self.off_millis).write(writer),
+            false => (first_in(writer.version, &self.record), self.off_millis).write(writer),
         }
     }
 

@@ -24,6 +24,7 @@ fn leased() -> Fixture {
         details: Details::default(),
         classes: Default::default(),
         names: Default::default(),
+        is_renewal: false,
     };
     server.commit(Command::Bind(bind.into())).unwrap();
     server

@@ -177,6 +177,7 @@ mod tests {
                     details: crate::Details::default(),
                     classes: Default::default(),
                     names: RequestedNames::Unsaid,
+                    is_renewal: false,
                 })));
             }
             let preview = ConfigPreview::new(&table, &after);

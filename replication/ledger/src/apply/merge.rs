@@ -2,8 +2,10 @@
 
 mod holdings;
 mod prefixes;
+mod transfers;
 
 use self::holdings::Span;
+use self::transfers::EarlierIdentity;
 use super::dual_stack::Machine;
 use super::record::after_former;
 use super::{Applied, Applying, hold, transfer};
@@ -127,9 +129,7 @@ impl<T: LedgerTable> Applying<'_, T> {
                 Merged::History
             }
             Meeting::Foreign => {
-                self.keep_conflict(&arrived);
-                let event = Event::Conflict(self.unmerged(&arrived));
-                self.table.record_event(event);
+                self.keep_conflict(&arrived, false);
                 Merged::Conflict
             }
         }
@@ -177,12 +177,8 @@ impl<T: LedgerTable> Applying<'_, T> {
     /// Merges a promise to the client of the committed binding. The later end counts, and details
     /// come from the newer transaction.
     fn merge_into_own(&mut self, arrived: Arrived) -> Merged {
-        let record = &arrived.record;
-        let known = self.table.binding(record.address);
-        if known.is_some_and(|it| transfer::is_superseded(&*self.table, record, it)) {
-            self.keep_for_earlier_identity(record.address, arrived.until);
-        }
-        let Some(before) = self.table.binding(record.address).cloned() else {
+        self.merge_identities(&arrived);
+        let Some(before) = self.table.binding(arrived.record.address).cloned() else {
             return Merged::History;
         };
         let event = match before.state {
@@ -210,8 +206,8 @@ impl<T: LedgerTable> Applying<'_, T> {
         let running = before.as_ref().filter(|before| before.state == BindingState::Active);
         let since = running.map_or(arrived.state_since, |before| before.state_since);
         let newer = before.as_ref().is_none_or(|before| {
-            arrived.is_newer(before)
-                && !transfer::is_superseded(&*self.table, &arrived.record, before)
+            let identity = EarlierIdentity::of(&*self.table, &arrived, before);
+            arrived.is_newer(before) && matches!(identity, None | Some(EarlierIdentity::IsBack))
         });
         let continued = self.join_holding(&arrived, before.as_ref(), newer);
         let held_since = continued.unwrap_or(arrived.held_since());
@@ -274,7 +270,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             return self.overtaken(&arrived);
         }
         // [AV-Q13] A client cannot give up what an earlier identity may still use.
-        if self.earlier_identity_until(record.address).is_some() {
+        if transfer::earlier_identity_until(self.table, record.address).is_some() {
             return self.overtaken(&arrived);
         }
         let before = match known {
@@ -326,10 +322,11 @@ impl<T: LedgerTable> Applying<'_, T> {
         self.table.record_event(Event::LeaseEnded(holding, why));
         self.table.put(binding);
         self.end_names(address);
+        self.close_conflict(address);
         Merged::Ended
     }
 
-    fn keep_conflict(&mut self, arrived: &Arrived) {
+    fn keep_conflict(&mut self, arrived: &Arrived, is_of_transfer: bool) {
         let record = &arrived.record;
         let committed = self.rival(record.address).map(CommittedBinding::from_binding);
         let conflict = Conflict {
@@ -345,8 +342,9 @@ impl<T: LedgerTable> Applying<'_, T> {
             cltt: arrived.cltt,
             committed,
             ipv6: record.details.to_ipv6(),
+            is_of_transfer,
         };
-        self.table.globals_mut().keep_conflict(conflict);
+        self.show_conflict(conflict, Some(self.unmerged(arrived)));
     }
 }
 

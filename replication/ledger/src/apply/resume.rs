@@ -5,7 +5,7 @@ use crate::cluster::partner_down::{finite_lease_seconds_max, unseen_until};
 use crate::leases::binding::BindingEvent;
 use crate::view::{LedgerTable, LedgerView};
 use crate::{
-    Bind, Binding, BindingState, Claim, ClientKey, CommittedBinding, Conflict, Displaced, Event,
+    Bind, Binding, BindingState, Claim, ClientKey, CommittedBinding, Conflict, Displaced, Globals,
     Holding, KeyRange, Layout, MemberId, Outcome, Refusal, Resumed, Session, Timestamp, Version,
     is_clear,
 };
@@ -43,19 +43,18 @@ pub fn may_adopt(view: &impl LedgerView, claim: Claim<'_>) -> Result<(), Refusal
     }
 }
 
-/// True if another client got this very address since the resumption, and no conflict shows it yet.
-// [AV-W4] Each lease causes at most one conflict, however many clients claim it.
-pub fn is_new_conflict(view: &impl LedgerView, claim: Claim<'_>) -> bool {
-    let (globals, address) = (view.globals(), claim.address);
-    let Some((resumed, known)) = globals.resumed_in(address.vpn).zip(view.binding(address)) else {
-        return false;
-    };
-    let is_shown = |it: &Conflict| it.address == address && it.at >= known.state_since.log_time();
+/// True if another client that renews this lease is in conflict with it, because the lease began
+/// after the resumption.
+// [AV-W4] Each lease causes at most one such conflict, however many clients claim it.
+pub(super) fn is_disputed(globals: &Globals, known: &Binding) -> bool {
+    let is_shown =
+        |kept: &Conflict| kept.address == known.address && kept.at >= known.state_since.log_time();
     globals.version >= EXACT_CONFLICTS_SINCE
+        && (!known.is_ipv4() || globals.version >= Conflict::OPEN_SINCE)
         && known.state == BindingState::Active
-        && known.state_since.log_time() >= resumed.at
-        && known.ipv6().map(|lease| lease.prefix) == claim.prefix()
-        && !claim.continues(known)
+        && globals
+            .resumed_in(known.address.vpn)
+            .is_some_and(|since| known.state_since.log_time() >= since.at)
         && !globals.conflict_events.iter().any(is_shown)
 }
 
@@ -135,39 +134,14 @@ impl<T: LedgerTable> Applying<'_, T> {
             }
         }
         if let Some(loser) = loser.filter(|_| is_conflict) {
-            self.show_conflict(loser);
+            self.show_loser(loser);
         }
         bound
     }
 
-    pub(super) fn report_conflict(&mut self, sender: MemberId, bind: Bind) -> Outcome {
-        if !is_new_conflict(self.table, bind.claim()) {
-            return Outcome::Done { count: 0 };
-        }
-        let Bind { address, client, hardware, details, .. } = bind;
-        let conflict = Conflict {
-            at: self.now,
-            index: self.index,
-            address,
-            member: sender,
-            session: Session(0),
-            sequence: 0,
-            client,
-            hardware,
-            // The client is told now to stop using the address.
-            until: self.now,
-            cltt: crate::PastTime::at(self.now),
-            committed: self.table.binding(address).map(CommittedBinding::from_binding),
-            ipv6: details.to_ipv6(),
-        };
-        self.table.globals_mut().keep_conflict(conflict);
-        Outcome::Done { count: 1 }
-    }
-
     // [AV-W4] The client of the older lease wins, and the conflict is shown.
-    fn show_conflict(&mut self, loser: Binding) {
+    fn show_loser(&mut self, loser: Binding) {
         let holding = Holding::of(&loser, loser.until, &self.table.globals().wall_clock);
-        self.table.record_event(Event::Conflict(holding));
         let Binding { address, client, hardware, until, cltt, promised_by, .. } = loser;
         let conflict = Conflict {
             at: self.now,
@@ -182,7 +156,8 @@ impl<T: LedgerTable> Applying<'_, T> {
             cltt,
             committed: self.table.binding(address).map(CommittedBinding::from_binding),
             ipv6: loser.details.to_ipv6(),
+            is_of_transfer: false,
         };
-        self.table.globals_mut().keep_conflict(conflict);
+        self.show_conflict(conflict, Some(holding));
     }
 }

@@ -3,12 +3,15 @@
 //! The promise to the replaced identity must be kept, but a binding has no room for a second end,
 //! and the globals must stay small. So the binding is only marked. The end goes into one of a fixed
 //! number of slots, which keeps the latest end of its leases. That may be too late, never too early.
+//!
+//! The replaced identities are not stored either. Any other identity with the MAC address of a marked
+//! lease counts as one, so a chain of transfers needs no more room than a single transfer.
 
 use super::{Applied, Applying, epoch};
 use crate::{
-    Bind, Binding, BindingEvent, BindingState, Claim, Command, Device, Globals, JournalRecord,
-    Layout, LeaseKey, LedgerTable, LedgerView, MemberId, Refusal, Reserved, Timestamp,
-    stable_hash_64,
+    Bind, Binding, BindingEvent, BindingState, Claim, Command, Conflict, Device, Globals,
+    HardwareAddress, JournalRecord, Layout, LeaseKey, LedgerTable, LedgerView, MemberId, Refusal,
+    Reserved, Timestamp, stable_hash_64,
 };
 
 /// The number of slots in [`Globals::transferred`]. It is part of the stored format.
@@ -34,8 +37,35 @@ pub fn may_transfer<'v>(
         BindingState::Free => Err(Refusal::NoSuchBinding),
         BindingState::Declined => Err(Refusal::Declined),
         _ if !is_same_device(view.globals(), claim, device, binding) => Err(Refusal::HeldByAnother),
+        // [AV-W4] Two running clients would take the lease from each other in turn.
+        _ if view.globals().has_open_conflict(claim.address) && binding.client != *claim.client => {
+            Err(Refusal::HeldByAnother)
+        }
         _ => epoch::may_renew(view.globals(), binding).map(|()| binding),
     }
+}
+
+/// Returns the time until which a replaced identity may use the lease, unless that is over.
+pub(super) fn earlier_identity_until(
+    view: &impl LedgerView,
+    address: LeaseKey,
+) -> Option<Timestamp> {
+    let binding = view.binding(address).filter(|binding| binding.is_transferred())?;
+    let latest = view.globals().transferred.get(&slot_of(address))?;
+    Some(binding.promised_until().min(*latest)).filter(|until| *until > view.globals().log_time.at)
+}
+
+/// Returns the end of the promise to another identity with this MAC address, if both that identity
+/// and the client of the binding may be using the lease.
+pub(super) fn displaced_until(
+    view: &impl LedgerView,
+    binding: &Binding,
+    hardware: &HardwareAddress,
+) -> Option<Timestamp> {
+    let is_shared = view.globals().version >= Conflict::OPEN_SINCE
+        && matches!(binding.state, BindingState::Active | BindingState::Reset)
+        && binding.hardware == *hardware;
+    earlier_identity_until(view, binding.address).filter(|_| is_shared)
 }
 
 /// True if the record and the binding are one lease before and after a transfer. An isolated server
@@ -95,12 +125,5 @@ impl<T: LedgerTable> Applying<'_, T> {
                 slots.insert(slot_of(address), until);
             }
         }
-    }
-
-    /// Returns the time until which a replaced identity may use the lease, unless that is over.
-    pub(super) fn earlier_identity_until(&self, address: LeaseKey) -> Option<Timestamp> {
-        let binding = self.table.binding(address).filter(|it| it.is_transferred())?;
-        let latest = self.table.globals().transferred.get(&slot_of(address))?;
-        Some(binding.promised_until().min(*latest)).filter(|until| *until > self.now)
     }
 }

@@ -47,15 +47,15 @@ impl<T: LedgerTable> Applying<'_, T> {
         let now = self.now;
         let globals = self.table.globals_mut();
         let longest = now.plus_seconds(finite_lease_seconds_max(globals));
-        make_room(&mut globals.vacated, now);
+        make_room(&mut globals.vacated, VACATED_LEN_MAX, now);
         globals.vacated.insert(address, told.min(longest));
     }
 }
 
 /// Removes the entries that have ended. If the list is still full, removes the one that ends first.
-fn make_room(ends: &mut BTreeMap<LeaseKey, Timestamp>, now: Timestamp) {
+pub(super) fn make_room(ends: &mut BTreeMap<LeaseKey, Timestamp>, len_max: usize, now: Timestamp) {
     ends.retain(|_, until| *until > now);
-    if ends.len() >= VACATED_LEN_MAX
+    if ends.len() >= len_max
         && let Some((&soonest, _)) = ends.iter().min_by_key(|(_, until)| **until)
     {
         ends.remove(&soonest);

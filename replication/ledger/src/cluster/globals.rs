@@ -98,7 +98,7 @@ pub struct Globals {
     pub settings: Settings,
     /// The owners of the free addresses [AV-Q5].
     pub ownership: OwnershipMap,
-    /// The number of conflicts that merges have found.
+    /// The number of conflicts that were ever found.
     pub conflicts: u64,
     /// The newest conflicts, oldest first, at most [`crate::CONFLICTS_LEN_MAX`].
     pub conflict_events: VecDeque<Conflict>,
@@ -158,6 +158,8 @@ pub struct Globals {
     pub transferred: BTreeMap<u64, Timestamp>,
     /// The failures of Kerberos authentication, by the name of the DNS key.
     pub kerberos_faults: BTreeMap<Octets, Vec<crate::KerberosFault>>,
+    /// The leases with an open conflict, each with the time at which it closes [AV-W4].
+    pub open_conflicts: BTreeMap<LeaseKey, Timestamp>,
 }
 
 impl Globals {
@@ -183,13 +185,16 @@ impl Globals {
         self.vacated.get(&address).is_some_and(|until| *until > self.log_time.at)
     }
 
-    /// Counts a conflict, and keeps it in place of the oldest if there is no room.
-    pub(crate) fn keep_conflict(&mut self, conflict: Conflict) {
-        self.conflicts += 1;
-        if self.conflict_events.len() >= crate::CONFLICTS_LEN_MAX {
-            self.conflict_events.pop_front();
-        }
-        self.conflict_events.push_back(conflict);
+    /// True if two clients may still be using this lease.
+    pub fn has_open_conflict(&self, address: LeaseKey) -> bool {
+        self.open_conflicts.get(&address).is_some_and(|until| *until > self.log_time.at)
+    }
+
+    /// True if this is the newest conflict of a lease that two clients may still be using.
+    pub fn is_open(&self, conflict: &Conflict) -> bool {
+        let mut newest_first = self.conflict_events.iter().rev();
+        self.has_open_conflict(conflict.address)
+            && newest_first.find(|kept| kept.address == conflict.address) == Some(conflict)
     }
 
     /// The DUID with which all servers answer: the configured one, else one of this cluster.

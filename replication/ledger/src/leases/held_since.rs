@@ -45,6 +45,11 @@ impl HeldSince {
         if self.0 & IS_WALL == 0 { clock.wall_of(moment) } else { moment }
     }
 
+    /// The moment by the log's time. `None` if a merge has recorded it by the wall clock.
+    pub fn in_log(self) -> Option<Timestamp> {
+        (self.0 & IS_WALL == 0).then_some(Timestamp(self.0 & MILLIS))
+    }
+
     /// Moves a moment of the log's time back to `latest`, if it is later.
     pub fn not_after(self, latest: Timestamp) -> HeldSince {
         if self.0 <= MILLIS { HeldSince(self.0.min(latest.0)) } else { self }

@@ -103,15 +103,17 @@ macro_rules! with_details {
                 $(let $before = next(&mut fields)?;)*
                 let details = read_details(&$client, &mut fields)?;
                 $(let $after = next(&mut fields)?;)*
-                Ok($record { $($before,)* details, $($after,)* $($skipped: None)? })
+                Ok($record { $($before,)* details, $($after,)* $($skipped: Default::default())? })
             }
         );
     };
 }
 
-/// A record whose last field is followed by `ipv6` if the client key is one of IPv6.
+/// A record whose last field is followed by `ipv6` if the client key is one of IPv6. Fields after
+/// `without` are not stored.
 macro_rules! with_tail {
-    ($record:ident by $client:ident: $($field:ident)*; $last:ident) => {
+    ($record:ident by $client:ident: $($field:ident)*; $last:ident
+        $(; without $skipped:ident)?) => {
         impl Serialize for $record {
             fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
                 check_family(&self.$client, self.ipv6.is_some())?;
@@ -129,13 +131,14 @@ macro_rules! with_tail {
                 true => next(&mut fields).map(|(last, lease)| (last, Some(lease)))?,
                 false => (next(&mut fields)?, None),
             };
-            Ok($record { $($field,)* $last, ipv6 })
+            Ok($record { $($field,)* $last, ipv6, $($skipped: Default::default())? })
         });
     };
 }
 
 with_details! {
-    Bind by client: address client hardware lease_seconds reservation giaddr; classes names
+    Bind by client: address client hardware lease_seconds reservation giaddr; classes names;
+        without is_renewal
 }
 with_details! {
     Binding by client: address state client hardware state_since held_since until cltt end_index
@@ -154,5 +157,5 @@ with_tail! {
 }
 with_tail! {
     Conflict by client: at index address member session sequence client hardware until cltt;
-        committed
+        committed; without is_of_transfer
 }

@@ -31,6 +31,8 @@ pub struct Bind {
     pub classes: LimitedClasses,
     /// The names that DNS should have for this address.
     pub names: RequestedNames,
+    /// True if the client renews or rebinds. Only the journal reads it, so it is not encoded.
+    pub is_renewal: bool,
 }
 
 impl Bind {
@@ -52,6 +54,7 @@ impl Bind {
             details: Details::V6(lease),
             classes: LimitedClasses::default(),
             names: RequestedNames::Unsaid,
+            is_renewal: false,
         }
     }
 }
@@ -269,8 +272,8 @@ pub enum Command {
     RecordEnd(u64),
     /// Begins the waits of a lossy recovery, because a majority of the voters had damaged logs.
     AssertLostEntries,
-    /// Records the conflict of a client that uses an address which another one got after a
-    /// resumption. It promises nothing.
+    /// Records the conflict of a client that renews an address which a resumption or a transfer
+    /// has given to another client [AV-W4]. It promises nothing.
     ReportConflict(Box<Bind>),
     /// Records an event that only the member itself knows of.
     Announce {

@@ -12,8 +12,8 @@ pub enum Event {
     LeaseBegan(Holding),
     /// A client does not have its address any more.
     LeaseEnded(Holding, LeaseEnd),
-    /// An isolated member promised an address that another client has. The holding is that of the
-    /// client whose promise was not merged.
+    /// Two clients were promised one address. The holding is that of the client that does not keep
+    /// it.
     Conflict(Holding),
     /// A host was added or changed. The value is its name.
     HostChanged(Box<str>),

@@ -28,7 +28,7 @@
 
 use crate::{
     Binding, BindingState, ClientKey, Details, Details6, Globals, HardwareAddress, LeaseKey,
-    LimitedClasses, MemberId, RequestedNames, ReservationKey, Session, Timestamp,
+    LimitedClasses, MemberId, RequestedNames, ReservationKey, Session, Timestamp, Version,
 };
 use serde::{Deserialize, Serialize};
 use std::net::Ipv4Addr;
@@ -121,6 +121,9 @@ pub struct FirstTransaction {
     pub at: RunningTime,
     /// [`JournalRecord::off_millis`] at that moment.
     pub off_millis: u64,
+    /// False if the client has only renewed or rebound from that moment on, true if it has also
+    /// requested the lease anew. Versions before 9 do not store it.
+    pub has_restarted: Option<bool>,
 }
 
 /// A journal record as it is sent into the log.
@@ -172,7 +175,7 @@ impl Merged {
 }
 
 /// The record of one address that was promised to two clients. This can only follow a false
-/// partner-down or a broken clock.
+/// statement of an operator, a broken clock, or a transfer between two running clients.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Conflict {
     /// The moment at which the conflict was found, by the log's time.
@@ -185,7 +188,7 @@ pub struct Conflict {
     pub member: MemberId,
     /// The session in which the member made it.
     pub session: Session,
-    /// The number of its journal record.
+    /// The number of its journal record; 0 if the conflict was not found by a merge.
     pub sequence: u64,
     /// The client of the rejected promise.
     pub client: ClientKey,
@@ -199,6 +202,13 @@ pub struct Conflict {
     pub committed: Option<CommittedBinding>,
     /// The rejected IPv6 lease. `address` is then only its key.
     pub ipv6: Option<Box<Details6>>,
+    /// True if the client is an identity that a transfer has displaced [AV-Q13].
+    pub is_of_transfer: bool,
+}
+
+impl Conflict {
+    /// The version from which conflicts stay open, and transfers can cause them.
+    pub const OPEN_SINCE: Version = Version(9);
 }
 
 /// The committed binding that a merge found in a conflict.

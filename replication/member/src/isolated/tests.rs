@@ -39,6 +39,7 @@ fn bind(address: u8, number: u8) -> Bind {
         details: Details::relayed(vec![2, 1, number].into()),
         classes: Default::default(),
         names: RequestedNames::Unsaid,
+        is_renewal: false,
     }
 }
 
@@ -549,4 +550,16 @@ fn a_bulk_query_examines_only_the_journal_records_of_its_key() {
         view.bindings_changed_after((0, ip(last))).next().map(|it| it.address)
     };
     assert_eq!([2, 3, 4].map(after), [3, 4, 1].map(|last| Some(ip(last))));
+}
+
+// proves [AV-Q13]
+#[test]
+fn a_record_remembers_that_its_client_has_restarted() {
+    let mut member = IsolatedMember::new(&[], vec![]);
+    for (seconds, is_renewal, has_restarted) in
+        [(1, true, false), (2, false, true), (3, true, true)]
+    {
+        let record = member.promise(&Bind { is_renewal, ..bind(1, 1) }, seconds);
+        assert_eq!(record.first.and_then(|first| first.has_restarted), Some(has_restarted));
+    }
 }

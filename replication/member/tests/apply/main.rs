@@ -158,6 +158,7 @@ fn bind_by(address: &str, number: u8, reservation: Option<ReservationKey>) -> Co
         details: Details::default(),
         classes: Default::default(),
         names: RequestedNames::Unsaid,
+        is_renewal: false,
     }))
 }
 

@@ -81,3 +81,21 @@ fn the_same_port_of_a_relay_agent_outside_the_subnet_is_another_line() {
     let transfer = Command::Transfer { bind: via(2, "192.0.2.1"), base_index: cluster.index };
     assert_eq!(cluster.command(A, transfer), refused(Refusal::HeldByAnother));
 }
+
+// proves [AV-W4]
+#[test]
+fn conflicts_of_any_number_of_transfers_are_counted_in_bounded_lists() {
+    let (mut cluster, numbers) = (upgraded(), 0..4_200);
+    cluster.done(A, Command::RaiseVersion { version: Version(9) });
+    let transfer = |number| Command::Transfer { bind: lease(number, 2, 1), base_index: u64::MAX };
+    let report = |number| Command::ReportConflict(lease(number, 1, 1));
+    cluster.commands((0..=numbers.end).map(|number| Command::Bind(lease(number, 1, 1))));
+    cluster.commands(numbers.clone().map(transfer));
+    cluster.commands(numbers.clone().map(report));
+    // The first of these has left the list, and the second lease only shares a slot.
+    let again = [report(1_000), Command::ReportConflict(lease(numbers.end, 3, 1))];
+    assert_eq!(cluster.commands(again.into_iter()), vec![Outcome::Done { count: 0 }; 2]);
+    let globals = cluster.table.globals();
+    let lengths = (globals.conflict_events.len(), globals.open_conflicts.len());
+    assert_eq!((globals.conflicts, lengths), (4_200, (256, 4_096)));
+}

@@ -145,6 +145,7 @@ pub fn bind(client: u32, address: LeaseKey) -> Command {
         details: Details::relayed(vec![1, 4, 1, 2, 3, 4].into()),
         classes: Default::default(),
         names: RequestedNames::Unsaid,
+        is_renewal: false,
     }))
 }
 

@@ -1,6 +1,7 @@
 //! The allocation policy that both families share: offers, limits, quarantine and the search for free
 //! leases. Code that reads a message is in `v4/allocation/` and `v6/allocation/`.
 
+pub(crate) mod conflict;
 pub(crate) mod contested;
 pub(crate) mod doubts;
 pub(crate) mod free_search;

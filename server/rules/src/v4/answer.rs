@@ -6,6 +6,8 @@ use replication_ledger::{Outcome, Refusal, VpnAddress};
 use replication_member::GatedOutcome;
 use server_wire::MessageType;
 
+const IN_USE: &str = "the address is in use by another client";
+
 /// The state of a client, as its message shows it. For a DHCPREQUEST, see RFC 2131 section 4.3.2,
 /// table 4.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,6 +77,14 @@ pub fn answer(
             }
             None => Answer::Drop(DropReason::Refused(refusal)),
         },
+        // [AV-W4] The renewal was proposed as a conflict. That is now committed, so the client's next
+        // DHCPDISCOVER cannot take the lease back.
+        (None, Outcome::Done { .. })
+            if matches!(pending.state, RequestState::Renewing | RequestState::Rebinding) =>
+        {
+            acks.refuse(ack, IN_USE, buffer);
+            Answer::Nak(Refusal::HeldByAnother)
+        }
         // No gate returns such an outcome for a `Bind`.
         (None, _) => Answer::Drop(DropReason::NotProposed),
     }
@@ -92,7 +102,7 @@ fn explanation(pending: &PendingReply, refusal: Refusal) -> Option<&'static str>
         return None;
     }
     match refusal {
-        Refusal::HeldByAnother => Some("the address is in use by another client"),
+        Refusal::HeldByAnother => Some(IN_USE),
         Refusal::NotYetFree => Some("the address is not available yet"),
         Refusal::ReservedForAnother => Some("the address is reserved for another client"),
         Refusal::Declined => Some("the address was declined"),

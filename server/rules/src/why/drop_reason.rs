@@ -121,9 +121,9 @@ table! {
     "reservation_in_use",
         "The client did not get its reserved address or prefix, because it is leased to another \
          client or was declined. A new client identifier, DUID or IAID takes over the lease only \
-         from the same MAC address on the same subscriber line, and only with a quorum. Wait for \
-         the lease to expire. If the old device is gone, run `leasehold lease release ADDRESS \
-         --now`.";
+         from the same MAC address on the same subscriber line, only with a quorum, and not while \
+         `leasehold lease conflicts` shows an open conflict for it. Wait for the lease to expire. \
+         If the old device is gone, run `leasehold lease release ADDRESS --now`.";
     "reservation_on_other_link",
         "The client did not get its reserved prefix, because it is still leased on another link. \
          The prefix moves immediately only if the subscriber ID or remote ID is unchanged, and \

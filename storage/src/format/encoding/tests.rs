@@ -24,6 +24,7 @@ pub(crate) fn batch() -> Batch {
         details: Details::relayed(vec![1, 1, 7].into()),
         classes: Default::default(),
         names: RequestedNames::Unsaid,
+        is_renewal: false,
     };
     Batch {
         log_time: LogTime::of(Timestamp(1_700_000_000_000)),
@@ -86,6 +87,7 @@ pub(crate) fn globals() -> Globals {
         cltt: replication_ledger::PastTime::at(Timestamp(6)),
         committed: None,
         ipv6: None,
+        is_of_transfer: false,
     };
     let lossy = LossyRecovery { lease_seconds_max: 7, authority_over: true };
     let assertion = Assertion {

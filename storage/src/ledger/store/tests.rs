@@ -66,6 +66,7 @@ pub(crate) fn bind(offset: u32, client: u32, circuit: u8) -> Command {
         details: Details::relayed(vec![1, 1, circuit, 2, 2, 9, circuit].into()),
         classes: Default::default(),
         names: names(client),
+        is_renewal: false,
     }))
 }
 

@@ -200,5 +200,6 @@ pub(super) fn lease_of(vpn: VpnNumber, number: u8) -> Bind {
         details: Details::ipv4(&[1, 1, number, 2, 2, b'r', b'1'], b"host\n", &[]),
         classes: Default::default(),
         names: RequestedNames::Unsaid,
+        is_renewal: false,
     }
 }

@@ -9,12 +9,12 @@ use crate::apply::Applying;
 use crate::leases::held_since::Ending;
 use crate::view::LedgerTable;
 use crate::{
-    Binding, BindingState, Event, FirstTransaction, HeldSince, Holding, JournalKind, LeaseEnd,
-    LeaseKey, Merge, Merged, RunningTime, Timestamp,
+    Binding, BindingState, Event, HeldSince, Holding, JournalKind, LeaseEnd, LeaseKey, Merge,
+    Merged, RunningTime, Timestamp,
 };
 
 /// Two times that differ by less count as one. A merge may need so long on its way into the log.
-const TOLERANCE_MILLIS: i64 = 2_000;
+pub(super) const TOLERANCE_MILLIS: i64 = 2_000;
 
 /// The time for which the journal's client could use its address, by the leader's wall clock.
 #[derive(Clone, Copy)]
@@ -36,9 +36,10 @@ impl Span {
             let millis = at.millis_since(merge.sent_at).saturating_sub_unsigned(off);
             if at == RunningTime::NEVER { Timestamp::NEVER } else { wall.plus_millis(millis) }
         };
-        let without = FirstTransaction { at: record.since, off_millis: record.off_millis };
-        let first = record.first.unwrap_or(without);
-        let begin = moment(first.at, first.off_millis);
+        let begin = match record.first {
+            Some(first) => moment(first.at, first.off_millis),
+            None => moment(record.since, record.off_millis),
+        };
         let last = moment(record.cltt, record.off_millis).max(begin);
         let end = match record.kind {
             JournalKind::Promise => moment(record.until, record.off_millis).max(last),

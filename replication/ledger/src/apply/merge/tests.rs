@@ -51,6 +51,7 @@ fn bind_of(address: u8, number: u8) -> Bind {
         details: Details::default(),
         classes: Default::default(),
         names: RequestedNames::Unsaid,
+        is_renewal: false,
     }
 }
 

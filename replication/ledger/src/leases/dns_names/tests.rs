@@ -87,6 +87,7 @@ impl SoleServer {
             details: Details::default(),
             classes: Default::default(),
             names,
+            is_renewal: false,
         })))
     }
 

@@ -1,5 +1,6 @@
 //! Policy tests. Each runs for IPv4 addresses, IPv6 addresses and delegated prefixes.
 
+mod conflicts;
 mod limits;
 mod site;
 mod transfers;

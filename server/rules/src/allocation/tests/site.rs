@@ -102,11 +102,15 @@ pub(super) struct Site {
     pub(super) fixture: Fixture6,
 }
 
-/// Runs a test for each kind of lease.
+/// Runs a test for each kind of lease, in each version that has transfers.
 pub(super) fn for_each_kind(policy: Policy, test: impl Fn(&mut Site)) {
+    [8, 9].into_iter().for_each(|version| for_each_kind_in(Version(version), policy, &test));
+}
+
+pub(super) fn for_each_kind_in(version: Version, policy: Policy, test: impl Fn(&mut Site)) {
     for kind in [Kind::Ipv4, Kind::Ipv6, Kind::Prefix] {
-        println!("{kind:?}");
-        test(&mut Site::new(kind, policy, Version(8)));
+        println!("{kind:?} in version {version}");
+        test(&mut Site::new(kind, policy, version));
     }
 }
 

@@ -8,11 +8,12 @@ use replication_ledger::*;
 use replication_member::Mode;
 use server_wire::{MessageType, v6};
 
-const ONE_PER_LINE: Policy = Policy { per_line: Some(1), per_mac: None, per_class: None };
+pub(super) const ONE_PER_LINE: Policy =
+    Policy { per_line: Some(1), per_mac: None, per_class: None };
 
 impl Site {
     /// True if the lease is extended, false if the client is told to stop using it.
-    fn renews(&mut self, client: Client, key: LeaseKey) -> bool {
+    pub(super) fn renews(&mut self, client: Client, key: LeaseKey) -> bool {
         let cluster = &mut self.fixture.cluster;
         let Some(lease) = cluster.table.binding(key).and_then(|it| Some(it.ipv6()?.prefix)) else {
             let reply = cluster.serve(&client.ask4(Ask::rebinding(client.mac, key.ip)));
@@ -23,7 +24,7 @@ impl Site {
     }
 
     /// Returns the uncommitted command for a client that accepts its offer.
-    fn proposal(&mut self, client: Client) -> Command {
+    pub(super) fn proposal(&mut self, client: Client) -> Command {
         let key = self.offer(client).expect("an offer");
         if self.kind == Kind::Ipv4 {
             let request = client.ask4(Ask::selecting(client.mac, OUR_ID, key.ip));
@@ -190,7 +191,7 @@ fn a_merged_renewal_of_the_old_identity_extends_the_new_one() {
 }
 
 /// Returns the merge of what member 2 has just journaled for this binding.
-fn merge_of(seen: Binding, kind: JournalKind, until: RunningTime) -> Command {
+pub(super) fn merge_of(seen: Binding, kind: JournalKind, until: RunningTime) -> Command {
     let now = RunningTime(0);
     let record = JournalRecord {
         member: MemberId(2),

@@ -123,6 +123,7 @@ pub fn quarantine<V: LedgerView>(
         details: Details::default(),
         classes: Default::default(),
         names: RequestedNames::Nothing,
+        is_renewal: false,
     };
     let decline = Command::Decline {
         address,

@@ -189,6 +189,7 @@ fn promise<'m, V: LedgerView>(
         ),
         classes: request.inputs.classes.of(settings).filter_map(Class::limited).collect(),
         names: names::requested_names(message, &parameters, address.ip, lease_seconds, is_again),
+        is_renewal,
     };
     Intent::Promise { command: Command::Bind(Box::new(bind)), ack, pending }
 }

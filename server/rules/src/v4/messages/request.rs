@@ -14,6 +14,7 @@
 //!   unknown. It gets no reply, instead of a DHCPNAK.
 
 use super::{Decided, Grant, promise, server_identifier};
+use crate::allocation::conflict;
 use crate::allocation::offers::Offers;
 use crate::context::DecisionContext;
 use crate::intent::Intent;
@@ -34,7 +35,8 @@ use crate::v4::responsibility::{self, Addressee};
 use crate::v4::{origin, other_key, subnet_selection};
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{
-    Authoritative, Binding, BindingState, Command, Layout, LedgerView, Refusal, Subnet, VpnAddress,
+    Authoritative, Bind, Binding, BindingState, Claim, Command, Displacement, Layout, LedgerView,
+    Refusal, Subnet, VpnAddress, may_promise,
 };
 use replication_member::Mode;
 use std::net::Ipv4Addr;
@@ -243,6 +245,19 @@ fn verify<'m, V: LedgerView>(
         return blocked(context, nak);
     }
     let reservation = allocator::reservation_at(request, subnet, address.ip, &relay);
+    let adoption = adoption::decide(request, state, address, subnet, context);
+    let grant = |lease_seconds| Grant {
+        state,
+        address,
+        lease_seconds,
+        subnet,
+        reservation,
+        relay,
+        shared_identifier: false,
+    };
+    if binding.is_none() && reveals_conflict(request, &grant(0), adoption, context) {
+        return Ok(proposed_as(Command::ReportConflict, promise(request, grant(0), context)));
+    }
     if reservation.is_none()
         && context.mode != Mode::Isolated
         && may_have_own_address(request, subnet, &relay, context, offers)
@@ -256,7 +271,6 @@ fn verify<'m, V: LedgerView>(
     if reservation.is_none() && !request.inputs.classes.may_use(subnet.pool_rules_of(address.ip)) {
         return not_for_class(context, nak);
     }
-    let adoption = adoption::decide(request, state, address, subnet, context);
     if adoption == Some(Adoption::Refused) {
         return nak(HELD_BY_ANOTHER);
     }
@@ -288,21 +302,41 @@ fn verify<'m, V: LedgerView>(
         context.has_left(left);
     }
     let parameters = Parameters::for_request(request, settings, subnet, reservation, address.ip);
-    let grant = Grant {
-        state,
-        address,
-        lease_seconds: granted(&parameters.lease_times(), message.lease_time_seconds()),
-        subnet,
-        reservation,
-        relay,
-        shared_identifier: false,
-    };
-    Ok(match promise(request, grant, context) {
-        Intent::Promise { command: Command::Bind(bind), ack, pending } if adoption.is_some() => {
-            Intent::Promise { command: Command::Adopt(bind), ack, pending }
+    let lease_seconds = granted(&parameters.lease_times(), message.lease_time_seconds());
+    let intent = promise(request, grant(lease_seconds), context);
+    Ok(if adoption.is_some() { proposed_as(Command::Adopt, intent) } else { intent })
+}
+
+/// Replaces the `Bind` of an intent by another command with the same content.
+fn proposed_as(command: fn(Box<Bind>) -> Command, intent: Intent<'_>) -> Intent<'_> {
+    match intent {
+        Intent::Promise { command: Command::Bind(bind), ack, pending } => {
+            Intent::Promise { command: command(bind), ack, pending }
         }
         intent => intent,
-    })
+    }
+}
+
+/// True if the client is using an address that a resumption or a transfer gave to another client.
+// [AV-W4] A client in INIT-REBOOT state is not using its address.
+fn reveals_conflict<V: LedgerView>(
+    request: &Request<'_>,
+    &Grant { state, address, reservation, .. }: &Grant<'_>,
+    adoption: Option<Adoption>,
+    context: &DecisionContext<'_, V>,
+) -> bool {
+    let key = reservation.and_then(|reserved| reserved.key_of(&request.client, &request.hardware));
+    let claim = Claim::ipv4(address, &request.client, key);
+    let is_at_place = |lease: &Binding| origin::check_place(lease, request, context).is_ok();
+    state != RequestState::InitReboot
+        && match conflict::to_report(claim, &request.hardware, context, is_at_place) {
+            None => false,
+            Some(Displacement::Resumption) => adoption == Some(Adoption::Refused),
+            // A reservation for the MAC address makes all its identities one client.
+            Some(Displacement::Transfer { .. }) => {
+                may_promise(context.view, context.me.id, claim).is_err()
+            }
+        }
 }
 
 /// True if another address on this link is reserved for the client, and its next DHCPDISCOVER would

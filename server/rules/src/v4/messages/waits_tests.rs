@@ -272,3 +272,18 @@ fn a_client_that_repeats_its_request_to_a_silent_server_is_told_to_begin_again()
         assert_eq!(named, is_refused.then_some(OTHER_ID.into()), "{serving} after {seconds} s");
     }
 }
+
+// proves [AV-W4]
+#[test]
+fn a_refused_adoption_is_one_conflict_from_version_9_on() {
+    for (version, conflicts) in [(8, 0), (9, 1)] {
+        let (mut fixture, _) = resumed();
+        fixture.commit(1, Command::RaiseVersion { version: Version(version) });
+        fixture.pass(1);
+        for (number, is_granted) in [(2, true), (3, false), (4, false)] {
+            let lease = granted(&mut fixture, Ask::renewing(number, ip("10.9.0.11")));
+            assert_eq!(lease.map(|seconds| seconds.is_some()), Ok(is_granted));
+        }
+        assert_eq!(fixture.table.globals().conflicts, conflicts);
+    }
+}

@@ -59,7 +59,7 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
     }
 
     /// True if another IA of this message has the lease.
-    pub(super) fn is_of_sibling(&self, binding: &Binding) -> bool {
+    pub(in crate::v6) fn is_of_sibling(&self, binding: &Binding) -> bool {
         let (request, own) = (self.request, &self.ia.sent);
         let is_sibling = |held: &Details6| {
             held.iaid != own.iaid

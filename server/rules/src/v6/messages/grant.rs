@@ -1,6 +1,8 @@
 //! Turns the chosen leases of a message into commands for the ledger.
 
+use super::release::check_place;
 use super::{Decided, Intent};
+use crate::allocation::conflict;
 use crate::context::DecisionContext;
 use crate::v6::allocation::{Choice, Search};
 use crate::v6::answer::LeaseReply;
@@ -9,8 +11,8 @@ use crate::v6::request::Request;
 use crate::v6::{names, parameters, reconfigure};
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{
-    Bind, BindingState, Command, Details6, Device6, IaType, LedgerView, LimitedClasses, Octets,
-    Prefix6, Refusal, VALID_SECONDS_MIN, is_new_conflict,
+    Bind, Binding, BindingState, Command, Details6, Device6, IaType, LedgerView, LimitedClasses,
+    Octets, Prefix6, Refusal, VALID_SECONDS_MIN,
 };
 use server_wire::v6::MessageType;
 
@@ -60,8 +62,7 @@ pub(super) fn promise<'m, V: LedgerView>(
         context.view.binding(grant.choice.key).filter(|it| it.state == BindingState::Active)?.ipv6()
     };
     // A client keeps its key while it renews, also if it does not ask for it again.
-    let may_keep_key = request.link.named.clients.reconfigure
-        && matches!(request.message.message_type, MessageType::RENEW | MessageType::REBIND);
+    let may_keep_key = request.link.named.clients.reconfigure && is_renewal(request);
     let had_key = |held: &Details6| held.accepts_reconfigure && held.duid() == request.duid;
     let has_key = plan.reconfigure_key.is_some()
         || may_keep_key && plan.grants().filter_map(running).any(had_key);
@@ -81,7 +82,7 @@ pub(super) fn promise<'m, V: LedgerView>(
     })
 }
 
-/// Returns the report of a conflict, if another client got this lease after `cluster resume`.
+/// Returns the report of a conflict, if a resumption or a transfer gave this lease to another client.
 // [AV-W4] IPv6 has no probe, so this is the only trace of a lease that had two clients.
 pub(super) fn conflict<V: LedgerView>(
     search: &Search<'_, '_, V>,
@@ -90,9 +91,12 @@ pub(super) fn conflict<V: LedgerView>(
     let Search { request, ia, context, .. } = *search;
     let key = context.globals().spaces.key_of(request.link.vpn, lease)?;
     let claim = ia.claim(request, (key, lease), None);
-    if !(context.mode.commits() && is_new_conflict(context.view, claim)) {
-        return None;
-    }
+    // [AV-Q13] Two IAs of one message are one client.
+    let is_at_place = |known: &Binding| {
+        known.ipv6().is_some_and(|held| check_place(known, held, request).is_ok())
+            && !search.is_of_sibling(known)
+    };
+    conflict::to_report(claim, &request.hardware, context, is_at_place)?;
     // A client of another link cannot have used it there.
     search.configured(lease).ok()?;
     let details = Details6::of(device(request).ok()?, lease, ia.sent.iaid);
@@ -119,11 +123,16 @@ fn command(
     bind.names = names::requested(request, grant);
     bind.classes = limited_classes(request, IaType::of(choice.prefix));
     bind.reservation = choice.reservation.cloned();
+    bind.is_renewal = is_renewal(request);
     match choice.transferred {
         Some(earlier) => Command::Transfer { bind, base_index: earlier.changed_index },
         None if choice.is_adopted => Command::Adopt(bind),
         None => Command::Bind(bind),
     }
+}
+
+fn is_renewal(request: &Request<'_>) -> bool {
+    matches!(request.message.message_type, MessageType::RENEW | MessageType::REBIND)
 }
 
 /// Returns the client's classes that limit this type of lease.

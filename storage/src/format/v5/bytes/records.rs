@@ -156,7 +156,7 @@ frozen_structs! {
         until: Timestamp,
         cltt: PastMillis,
         committed: Option<CommittedBinding>,
-    } with { ipv6: None };
+    } with { ipv6: None, is_of_transfer: false };
     CommittedBinding {
         client: ClientKey,
         hardware: HardwareAddress,
@@ -190,7 +190,7 @@ frozen_structs! {
         details: Details,
         classes: LimitedClasses,
         names: RequestedNames,
-    };
+    } with { is_renewal: false };
 }
 
 /// Options 82, 12 and 60.

@@ -176,6 +176,7 @@ impl Ledger {
             cltt,
             committed,
             ipv6: None,
+            is_of_transfer: false,
         });
         self.globals.conflicts = self.globals.conflicts.saturating_add(1);
     }

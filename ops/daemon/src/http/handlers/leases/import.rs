@@ -119,6 +119,7 @@ fn lease(
         ),
         classes: Default::default(),
         names: RequestedNames::Unsaid,
+        is_renewal: false,
     };
     let seen_seconds_ago = u32::try_from(ago).unwrap_or(longest);
     Ok(Some(ImportedLease { bind, seen_seconds_ago, is_declined }))

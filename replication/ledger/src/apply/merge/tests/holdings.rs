@@ -61,7 +61,7 @@ fn journaled(
 ) -> JournalRecord {
     JournalRecord {
         cltt: ran(last),
-        first: Some(FirstTransaction { at: ran(first), off_millis: 0 }),
+        first: Some(FirstTransaction { at: ran(first), ..FirstTransaction::default() }),
         details: Details::default(),
         ..promise(cluster, B, address, address, until)
     }
