@@ -352,7 +352,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Two clients have the same address"
-          action: "Run `leasehold lease conflicts` to list both clients. Release one of the two leases, or restart one of the clients."
+          action: "Run `leasehold lease conflicts` to list both clients and the cause. If they share a MAC address, give each its own. Otherwise, release one of the two leases, or restart one of the clients."
           description: "The two clients that share the address may have connectivity problems until one of them gets a different address."
           page: docs/operate/monitoring.md#leaseholdleaseconflict
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdleaseconflict

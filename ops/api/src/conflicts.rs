@@ -1,6 +1,7 @@
 //! The JSON shapes of conflicts.
 
 use crate::leases::LeaseState;
+use crate::open_enum::open_enum;
 use crate::text::hex;
 use ops_config::vpn_of_number;
 use replication_ledger::{Globals, PastTime, Timestamp};
@@ -57,6 +58,39 @@ pub struct Conflict {
     /// The lease that the database held for the address when the conflict was detected; null if
     /// there was none.
     pub standing: Option<CommittedBinding>,
+    /// How the conflict arose: `merge` (found when leases from a partition or a former member were
+    /// replicated), `resume` (after `cluster resume`) or `shared_mac` (two running clients have one
+    /// MAC address on one subscriber line, and one has taken over the other's lease).
+    #[serde(default)]
+    pub cause: ConflictCause,
+    /// True until the duplicate lease expires, or the lease in the database ends or is released by
+    /// an operator. Meanwhile, a new client identifier, DUID or IAID cannot take over that lease.
+    /// Always false before data format 9.
+    #[serde(default)]
+    pub open: bool,
+}
+
+open_enum! {
+    /// How a conflict arose.
+    ConflictCause {
+        /// A merge found that both sides had assigned the address.
+        Merge = "merge",
+        /// The address was assigned or adopted after `cluster resume`.
+        Resume = "resume",
+        /// A lease was transferred between two running clients.
+        SharedMac = "shared_mac",
+    }
+}
+
+impl ConflictCause {
+    /// Returns the cause of a conflict of the ledger.
+    pub fn of(conflict: &replication_ledger::Conflict) -> ConflictCause {
+        match (conflict.is_of_transfer, conflict.sequence) {
+            (true, _) => ConflictCause::SharedMac,
+            (false, 0) => ConflictCause::Resume,
+            (false, _) => ConflictCause::Merge,
+        }
+    }
 }
 
 /// The lease that the database held for an address when a conflict was detected.
@@ -93,6 +127,8 @@ impl Conflict {
                 .committed
                 .as_ref()
                 .map(|binding| CommittedBinding::from_ledger(binding, globals)),
+            cause: ConflictCause::of(conflict),
+            open: globals.is_open(conflict),
         }
     }
 }

@@ -1,5 +1,6 @@
 //! The JSON shapes of `/v1/leases6`, `/v1/history6` and `/v1/conflicts6`.
 
+use crate::conflicts::ConflictCause;
 use crate::leases::LeaseState;
 use crate::open_enum::open_enum;
 use crate::text::{hex, relay_identifier};
@@ -302,6 +303,16 @@ pub struct Conflict6 {
     /// The lease that was already in the database when the conflict was detected; null if there was
     /// none. Use `GET /v1/history6` to identify the client that held this lease.
     pub standing: Option<CommittedBinding6>,
+    /// How the conflict arose: `merge` (found when leases from a partition or a former member were
+    /// replicated), `resume` (after `cluster resume`) or `shared_mac` (two running clients have one
+    /// MAC address on one subscriber line, and one has taken over the other's lease).
+    #[serde(default)]
+    pub cause: ConflictCause,
+    /// True until the duplicate lease expires, or the lease in the database ends or is released by
+    /// an operator. Meanwhile, a new client identifier, DUID or IAID cannot take over that lease.
+    /// Always false before data format 9.
+    #[serde(default)]
+    pub open: bool,
 }
 
 /// The IPv6 lease that was already in the database when a conflict was detected.
@@ -334,6 +345,8 @@ impl Conflict6 {
                 expires: shown(binding.until),
                 member: binding.promised_by.0,
             }),
+            cause: ConflictCause::of(conflict),
+            open: globals.is_open(conflict),
         })
     }
 }

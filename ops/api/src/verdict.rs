@@ -118,12 +118,14 @@ open_enum! {
         RelayCoverage = "relay_coverage",
         /// A server cannot authenticate DNS updates with Kerberos (GSS-TSIG).
         Kerberos = "kerberos",
+        /// Two clients may be using one address.
+        Conflict = "conflict",
     }
 }
 
 impl ProblemKind {
     /// All kinds that this release knows.
-    pub const ALL: [ProblemKind; 20] = [
+    pub const ALL: [ProblemKind; 21] = [
         ProblemKind::NoCluster,
         ProblemKind::Isolated,
         ProblemKind::Silent,
@@ -144,5 +146,6 @@ impl ProblemKind {
         ProblemKind::SecondCluster,
         ProblemKind::RelayCoverage,
         ProblemKind::Kerberos,
+        ProblemKind::Conflict,
     ];
 }

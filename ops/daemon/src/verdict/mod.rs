@@ -3,6 +3,7 @@
 //! [`judge`] is a pure function of the cluster's status, its pools and the [`Findings`] of its servers.
 
 mod clients;
+pub(crate) mod conflicts;
 pub(crate) mod findings;
 pub(crate) mod kerberos;
 mod members;
@@ -10,6 +11,7 @@ mod relays;
 
 use crate::redundancy::relays::Relay;
 use crate::usage6::PoolUsage6;
+use conflicts::OpenConflict;
 use findings::Findings;
 use ops_api::cluster::{Cluster, Member, MemberMode, MemberRole};
 use ops_api::console::PoolTrend;
@@ -36,6 +38,8 @@ pub(crate) struct Evidence {
     pub(crate) bootstrap: Option<String>,
     /// The failures of Kerberos authentication, each with its principal.
     pub(crate) kerberos: Vec<(String, KerberosFault)>,
+    /// The newest open conflicts.
+    pub(crate) conflicts: Vec<OpenConflict>,
     /// True if leases from before the last recovery are not renewed during its hold-down.
     pub(crate) refuses_known_leases: bool,
     /// The time of day, in seconds since 1970.
@@ -83,6 +87,7 @@ impl Evidence {
 pub(crate) fn judge(evidence: &Evidence) -> Verdict {
     let mut items = members::problems(evidence);
     items.extend(clients::problems(evidence));
+    items.extend(conflicts::problems(evidence));
     items.extend(relays::problems(evidence));
     items.extend(kerberos::problems(evidence));
     let rank = |severity: &Severity| {

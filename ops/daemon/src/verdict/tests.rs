@@ -37,6 +37,7 @@ fn pair(cluster: &Value, [first, second]: [Value; 2]) -> Evidence {
         pools6: Vec::new(),
         findings: BTreeMap::new(),
         relays: Vec::new(),
+        conflicts: Vec::new(),
         bootstrap: None,
         kerberos: Vec::new(),
         refuses_known_leases: false,
@@ -227,4 +228,24 @@ fn a_nearly_full_pool_is_a_problem_before_its_growth_is_known() {
     let [problem] = &problems(5)[..] else { panic!("one problem") };
     assert_eq!(problem.title, "10.0.0.0/24 is running out of addresses");
     assert_eq!(problem.subnet.as_deref(), Some("10.0.0.0/24"));
+}
+
+#[test]
+fn an_open_conflict_has_advice_for_its_cause() {
+    use ops_api::conflicts::ConflictCause::{Merge, SharedMac};
+    for (cause, remedy) in [(SharedMac, "its own MAC address"), (Merge, "Restart the client")] {
+        let conflict = OpenConflict {
+            lease: "2001:db8::/56".to_owned(),
+            is_ipv6: true,
+            vpn: Some("red".to_owned()),
+            cause,
+            mac: Default::default(),
+            until: Some(NOW + 9),
+        };
+        let verdict = judge(&Evidence { conflicts: vec![conflict], ..healthy() });
+        let [only] = &verdict.items[..] else { panic!("{verdict:?}") };
+        assert_eq!(only.title, "2001:db8::/56 in VPN red was assigned to two clients");
+        assert!(only.advice.contains(remedy), "{only:?}");
+        assert!(only.advice.ends_with("`leasehold lease release 2001:db8::/56 --vpn red`."));
+    }
 }

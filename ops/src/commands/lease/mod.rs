@@ -252,6 +252,8 @@ impl Row for Conflict {
         "standing_state",
         "standing_expires",
         "standing_member",
+        "cause",
+        "open",
     ];
     const RARE: &'static [&'static str] = &["vpn"];
 
@@ -273,6 +275,8 @@ impl Row for Conflict {
             standing.map(|s| s.state.to_string()).unwrap_or_default(),
             standing.map(|s| end(s.expires)).unwrap_or_default(),
             standing.map(|s| s.member.to_string()).unwrap_or_default(),
+            self.cause.to_string(),
+            self.open.to_string(),
         ]
     }
 }

@@ -5,12 +5,13 @@ use crate::terminal::output::Row;
 use ops_api::leases6::{Assignment6, Conflict6, HeldLease6, Lease6};
 use ops_config::value::display_duration;
 
-/// The columns of a listing, with its own ones between the address and the client.
+/// The columns of a listing, with its own ones between the address and the client. Those after a
+/// semicolon come last, because released columns keep their positions.
 macro_rules! columns {
-    ($($own:literal),*) => {
+    ($($own:literal),* $(; $($last:literal),+)?) => {
         &[
             "prefix", "vpn", $($own,)* "duid", "iaid", "mac", "hostname", "circuit_id", "remote_id",
-            "link_address",
+            "link_address", $($($last,)+)?
         ]
     };
 }
@@ -60,7 +61,7 @@ impl Row for HeldLease6 {
 
 impl Row for Conflict6 {
     const COLUMNS: &'static [&'static str] =
-        columns!["found", "member", "expires", "stands_for_mac", "standing_state"];
+        columns!["found", "member", "expires", "stands_for_mac", "standing_state"; "cause", "open"];
     const RARE: &'static [&'static str] = RARE;
 
     fn cells(&self) -> Vec<String> {
@@ -72,6 +73,7 @@ impl Row for Conflict6 {
             standing.and_then(|it| it.mac.clone()).unwrap_or_default(),
             standing.map(|it| it.state.to_string()).unwrap_or_default(),
         ];
-        cells(&self.assignment, &own)
+        let last = vec![self.cause.to_string(), self.open.to_string()];
+        [cells(&self.assignment, &own), last].concat()
     }
 }

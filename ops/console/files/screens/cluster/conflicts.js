@@ -25,6 +25,19 @@ async function loadConflicts(signal) {
   ].sort((a, b) => b.found - a.found);
 }
 
+/** @type {Record<string, string>} */
+const CAUSES = {
+  merge: "Assigned by two servers",
+  resume: "Assigned after resuming service",
+  shared_mac: "Shared MAC address",
+};
+
+/** @param {Conflict} conflict */
+function causeText({ cause, open }) {
+  const text = cause ? (CAUSES[cause] ?? cause) : "Unknown";
+  return open ? `${text} (open)` : text;
+}
+
 /** @type {import("../../components/table.js").Column<Conflict>[]} */
 const COLUMNS = [
   {
@@ -49,6 +62,7 @@ const COLUMNS = [
     value: ({ client }) => client,
     cell: ({ client }) => searchLink(client),
   },
+  { title: "Cause", value: causeText },
   { title: "Granted by", sort: "member", value: ({ member }) => memberName(member) },
   {
     title: "Duplicate expires",

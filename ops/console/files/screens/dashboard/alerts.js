@@ -72,7 +72,9 @@ function alertLine(problem) {
     deadline && ` Act before ${shortTime(deadline)}.`,
     until && ` This clears automatically at ${shortTime(until)}.`,
   );
-  const key = [kind, problem.member, problem.subnet, problem.vpn, problem.reason].join();
+  // Only its title names the address of a conflict.
+  const subject = kind === "conflict" ? title : problem.subnet;
+  const key = [kind, problem.member, subject, problem.vpn, problem.reason].join();
   return h(
     "li",
     { "data-key": key },

@@ -1,5 +1,4 @@
-//! `/v1/conflicts` and `/v1/conflicts6`: addresses that were promised to two clients. This happens
-//! only after a partner-down while the partner still served, or with a broken clock.
+//! `/v1/conflicts` and `/v1/conflicts6`: addresses that were promised to two clients.
 
 use crate::http::openapi::Operation;
 use crate::http::routes::Route;

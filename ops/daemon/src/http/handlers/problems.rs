@@ -7,7 +7,7 @@ use crate::http::request::Query;
 use crate::http::routes::Route;
 use crate::http::state::{Api, blocking};
 use crate::questions::ServerQuestion;
-use crate::verdict::{Evidence, judge, kerberos};
+use crate::verdict::{Evidence, conflicts, judge, kerberos};
 use crate::{redundancy, usage6};
 use axum::Json;
 use axum::extract::State;
@@ -102,6 +102,7 @@ pub(super) async fn assess(api: &Api, findings: &ServerFindings) -> Overview {
             findings,
             relays,
             bootstrap,
+            conflicts: api.backend.read(|view| conflicts::open(view.globals())),
             kerberos: api.backend.read(|view| kerberos::faults(view.globals())),
             refuses_known_leases: recovery.is_some_and(|it| it.authority_over),
             now,

@@ -154,6 +154,8 @@ fn a_conflict_names_both_clients() {
             expires: Some(1_000_600),
             member: 1,
         }),
+        cause: ops_api::conflicts::ConflictCause::Merge,
+        open: called.member.running.read(|view| view.globals().version.0 >= 9),
     };
     assert_eq!((found.total, found.items), (1, vec![expected]));
     let (_, body) = called.get("/v1/cluster");
