@@ -2,11 +2,13 @@
 //! knows each by its true MAC address.
 
 use crate::ipv6::{ADDRESSES, PREFIXES};
-use crate::leased::device;
+use crate::leased::{Leased, device};
 use crate::oracle::{VPNS_LEN, vpn_of};
-use crate::packets::CIRCUIT_ID;
-use crate::world::World;
-use replication_ledger::{BindingState, Command, IdentifyBy, LedgerView, ReservationKey, Settings};
+use crate::packets::{CIRCUIT_ID, Sent};
+use crate::world::{World, trace};
+use replication_ledger::{
+    BindingState, ClientKey, Command, Conflict, IdentifyBy, LedgerView, ReservationKey, Settings,
+};
 
 /// The DUID that all routers of one model share. No client has this number.
 const CLONED_DUID: usize = 100;
@@ -46,6 +48,10 @@ pub(crate) enum DeviceStory {
     DevicesAreImitated,
     /// The same in DHCPv4.
     Ipv4DevicesAreImitated,
+    /// Two running routers share a MAC address and a line. The displaced one renews its prefix.
+    MacIsShared,
+    /// The same in DHCPv4.
+    Ipv4MacIsShared,
     /// A host with a reserved prefix moves to another link, and its clones ask on a third one.
     HostChangesLink,
     /// All routers are behind one modem, whose MAC address has a reservation.
@@ -53,11 +59,13 @@ pub(crate) enum DeviceStory {
 }
 
 impl DeviceStory {
-    pub(crate) const ALL: [DeviceStory; 6] = [
+    pub(crate) const ALL: [DeviceStory; 8] = [
         DeviceStory::IdentitiesChangeWhileAway,
         DeviceStory::ClientIdsChangeWhileAway,
         DeviceStory::DevicesAreImitated,
         DeviceStory::Ipv4DevicesAreImitated,
+        DeviceStory::MacIsShared,
+        DeviceStory::Ipv4MacIsShared,
         DeviceStory::HostChangesLink,
         DeviceStory::ModemIsShared,
     ];
@@ -89,7 +97,7 @@ impl World {
     pub(crate) fn play_device_story(&mut self, story: DeviceStory) -> Option<()> {
         use DeviceStory::*;
         self.packets.as_ref()?;
-        if matches!(story, ClientIdsChangeWhileAway | Ipv4DevicesAreImitated) {
+        if matches!(story, ClientIdsChangeWhileAway | Ipv4DevicesAreImitated | Ipv4MacIsShared) {
             self.busy_vpn = self.draws.below(VPNS_LEN);
         }
         match story {
@@ -98,6 +106,8 @@ impl World {
             }
             DevicesAreImitated => self.devices_are_imitated(&[PREFIXES, ADDRESSES]),
             Ipv4DevicesAreImitated => self.devices_are_imitated(&[self.busy_vpn]),
+            MacIsShared => self.mac_is_shared(PREFIXES),
+            Ipv4MacIsShared => self.mac_is_shared(self.busy_vpn),
             HostChangesLink => self.host_changes_link(),
             ModemIsShared => self.modem_is_shared(),
         }
@@ -140,6 +150,110 @@ impl World {
                     world.imitate(me, client, victim, position);
                 }
             }
+        })
+    }
+
+    // proves [AV-Q13] [AV-W4]
+    /// The displaced identity renews at the majority, or only at an isolated server.
+    fn mac_is_shared(&mut self, position: usize) -> Option<()> {
+        let away = self.outvotable_follower().map(|(away, _)| away);
+        let away = away.filter(|_| self.draws.one_in(2));
+        let me = match away {
+            Some(away) => self.server_besides(away)?,
+            None => self.any_server()?,
+        };
+        (self.nodes[me].table.globals().version >= Conflict::OPEN_SINCE).then_some(())?;
+        self.with_settings(me, tighten, |world| {
+            // These ask for one lease at a time, and have no reservation.
+            let client = 1 + 2 * world.draws.below(world.clients.len() / 2);
+            world.share_lease(me, away, client, position);
+            world.mend_all();
+            // The oracle knows one router, which must not renew the leases of two identities.
+            world.reset_router(me, client);
+        })
+    }
+
+    /// Returns `None` if earlier faults keep the client from getting or transferring a lease.
+    fn share_lease(
+        &mut self,
+        me: usize,
+        away: Option<usize>,
+        client: usize,
+        position: usize,
+    ) -> Option<()> {
+        let (first, second) = (self.clients[client].identity, self.new_identity(client));
+        self.client_starts(me, client, position);
+        self.quiet_second();
+        let lease = self.oracle.held_by(&self.clients[client].key, position, self.now)?;
+        let (key, displaced) = (lease.key(&self.nodes[me].table)?, self.holder(me, lease)?);
+        if let Some(away) = away {
+            self.holder(away, lease).filter(|known| *known == displaced)?;
+            self.cut_off(away);
+            self.others_elect(away);
+            (0..3).for_each(|_| self.quiet_second());
+        }
+        self.clients[client].identity = second;
+        self.client_starts(me, client, position);
+        (0..3).for_each(|_| self.quiet_second());
+        let holder = self.holder(me, lease).filter(|holder| *holder != displaced)?;
+
+        let (conflicts, promises) =
+            (self.nodes[me].table.globals().conflicts, self.oracle.promises);
+        self.clients[client].identity = first;
+        // An isolated server answers a DHCPv6 client only after it has waited.
+        for _ in 0..6 {
+            self.renew_lease(away.unwrap_or(me), client, position, lease);
+            self.quiet_second();
+        }
+        self.clients[client].identity = second;
+        if let Some(away) = away {
+            (self.oracle.promises > promises).then_some(())?;
+            self.mend_all();
+            self.await_merge(me, away)?;
+        }
+        self.holder(me, lease)?;
+        let globals = self.nodes[me].table.globals();
+        trace!(self, "the displaced identity has renewed {lease}; isolated server: {away:?}");
+        let is_shown = globals.conflicts == conflicts + 1
+            && globals.conflict_events.back().is_some_and(|shown| shown.client == displaced);
+        if !is_shown {
+            self.fail(format!("member {me} does not show one conflict at {lease}"));
+        }
+
+        self.clients[client].identity = first;
+        self.client_starts(me, client, position);
+        self.clients[client].identity = second;
+        self.quiet_second();
+        if self.nodes[me].table.globals().has_open_conflict(key)
+            && self.holder(me, lease)? != holder
+        {
+            self.fail(format!("{lease} is transferred in spite of its conflict"));
+        }
+        Some(())
+    }
+
+    /// Returns the client that has this lease in the member's ledger.
+    fn holder(&self, me: usize, lease: Leased) -> Option<ClientKey> {
+        let binding = lease.binding(&self.nodes[me].table)?;
+        (binding.state == BindingState::Active).then(|| binding.client.clone())
+    }
+
+    fn renew_lease(&mut self, me: usize, client: usize, position: usize, lease: Leased) {
+        let number = self.nodes[me].standing.number;
+        match lease {
+            Leased::V4(key) => {
+                self.exchange(me, number, (client, position), Sent::Rebinding(key.ip))
+            }
+            Leased::V6(prefix) => self.renew6(me, number, client, prefix),
+        }
+    }
+
+    /// Returns `None` unless the server has merged its journal and is back within a few seconds.
+    fn await_merge(&mut self, me: usize, away: usize) -> Option<()> {
+        (0..8).find_map(|_| {
+            self.quiet_second();
+            let is_back = |server: usize| self.nodes[server].standing_now(self.now).1.commits();
+            (is_back(me) && is_back(away)).then_some(())
         })
     }
 

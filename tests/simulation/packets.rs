@@ -134,6 +134,11 @@ impl World {
                     let (address, lease_seconds) = lease_in(&octets, host_of(vpn, 0));
                     return self.repeated(me, client, address, lease_seconds);
                 }
+                // The DHCPNAK that follows counts as lost, so that the client keeps its address.
+                Decided::Promise(report @ Command::ReportConflict(_), _) => {
+                    self.propose_as(me, Proposer::Client(number), vec![report], Waiter::Nobody);
+                    return;
+                }
                 Decided::Promise(command, held) => {
                     self.counts.transfers += u64::from(matches!(command, Command::Transfer { .. }));
                     let asker = Asker { client, requested_at: self.now, held: Some(held) };

@@ -71,6 +71,12 @@ impl World {
         self.send6(me, number, self.message6(client, MessageType::SOLICIT, position, None));
     }
 
+    /// Lets a client renew this lease, whether or not it is its newest.
+    pub(crate) fn renew6(&mut self, me: usize, number: u64, client: usize, lease: Prefix6) {
+        let sent = self.message6(client, MessageType::RENEW, position_of(lease), Some(lease));
+        self.send6(me, number, sent);
+    }
+
     fn send6(&mut self, me: usize, number: u64, sent: Sent) {
         self.copy_to_servers(me, &sent);
         self.exchange6(me, number, sent);
