@@ -42,7 +42,7 @@ pub enum Event {
         /// Timeouts and round trips count from this moment, not from the end of the wait.
         arrived_at: BootTime,
     },
-    /// The host of another member refused a connection, so no member runs there.
+    /// The host of another member refused a connection, or the process there has no cluster.
     PeerDown(MemberId),
     /// Another member refused this one permanently.
     Refused(ReplacedReason),

@@ -11,7 +11,7 @@ use crate::limits;
 /// Something that shows that the partner may serve without this member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Sign {
-    /// A process at the partner's peer port refuses this member.
+    /// A member of any cluster refuses this one at the partner's peer port.
     PeerPort,
     /// The partner's DHCP address says that it serves in another cluster or epoch.
     DhcpAddress,

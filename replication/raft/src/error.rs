@@ -418,14 +418,17 @@ impl TransportError {
 
     /// True if a member without a cluster answers at the peer's address.
     pub(crate) fn came_from_empty_member(&self) -> bool {
+        use HandshakeRefusal::NotInitialized;
         use TransportError::{Refused, Unwelcome};
-        matches!(self, Refused(it) | Unwelcome(it) if *it == HandshakeRefusal::NotInitialized)
+        matches!(self, Refused(NotInitialized) | Unwelcome(NotInitialized))
     }
 
     /// True if the error proves that the peer runs and may still make promises.
     pub(crate) fn came_from_peer(&self) -> bool {
         use TransportError::{Broken, Connect, Malformed, Peer, Refused, Unwelcome};
         match self {
+            // [AV-I7] A process without a cluster serves no client.
+            error if error.came_from_empty_member() => false,
             // [AV-R1] A replaced peer, or one with an older disk, makes no more promises.
             Unwelcome(HandshakeRefusal::OlderDisk | HandshakeRefusal::Replaced) => false,
             // TLS reports this if one side refuses a certificate. So a process runs there.

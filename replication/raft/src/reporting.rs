@@ -103,7 +103,9 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             }
             Ok(Ok(_)) => tracing::warn!(event = "peer_report_of_another", %member),
             Ok(Err(malformed)) => tracing::warn!(event = "peer_report_malformed", %malformed),
-            Err(error) if error.is_refused() => self.notify(Event::PeerDown(member)),
+            Err(error) if error.is_refused() || error.came_from_empty_member() => {
+                self.notify(Event::PeerDown(member));
+            }
             Err(TransportError::Refused(
                 HandshakeRefusal::WrongLineage
                 | HandshakeRefusal::NotEnrolled

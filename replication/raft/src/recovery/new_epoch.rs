@@ -182,7 +182,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             let report = encode_report(&self.report(member));
             let answered = match lane.call(kind::PING, report, limits::LAST_CALL_TIMEOUT).await {
                 Ok(_) => true,
-                Err(error) => error.came_from_peer() && !error.came_from_empty_member(),
+                Err(error) => error.came_from_peer(),
             };
             if answered {
                 return true;

@@ -30,11 +30,11 @@ use crate::context::{Context, stopped};
 use crate::error::{ClusterId, Malformed, ReplicationError};
 use crate::limits;
 use crate::marks::FormerMembers;
-use crate::peers::transport::{Expected, Transport};
+use crate::peers::transport::{Expected, Hello, Lane, Transport, greet};
 use crate::recovery::restored_epoch::{Entries, Predecessor, begin_epoch, former_members};
 use crate::secrets::ClusterKey;
 use openraft::AsyncRuntime;
-use replication_ledger::{Command, LedgerView, MemberId, Timestamp};
+use replication_ledger::{Command, LedgerView, MemberId, Role, Session, Timestamp, Version};
 use std::net::{Ipv4Addr, TcpStream, ToSocketAddrs};
 use std::path::Path;
 use std::sync::Arc;
@@ -188,7 +188,7 @@ fn continue_cluster(
         Some((_, credentials)) => restoration.transport.continue_as(credentials)?,
         None => restoration.transport.found_authority()?,
     }
-    refuse_if_one_answers(&*restoration.transport, &former_members(ledger)?)?;
+    refuse_if_one_answers(restoration, &former_members(ledger)?)?;
     let log = RocksLogStore::open(&data_dir.join("log"))?;
     begin_epoch(ledger, &log, predecessor, restoration)
 }
@@ -196,26 +196,41 @@ fn continue_cluster(
 /// A member that still runs has everything since the backup, and serves clients. If it ran on,
 /// there would be two clusters with the same addresses.
 fn refuse_if_one_answers(
-    transport: &dyn Transport,
+    restoration: &Restoration,
     former: &FormerMembers,
 ) -> Result<(), ReplicationError> {
     let runtime = runtime::Builder::new_current_thread().enable_all().build().map_err(stopped)?;
     for (member, node) in former {
         let member = MemberId(*member);
-        let connecting = transport.connect(&node.address, Expected::Member(member));
-        let connected =
-            runtime.block_on(async { timeout(limits::LAST_CALL_TIMEOUT, connecting).await });
-        // The member may have a certificate that this one does not know.
-        let answers = match connected {
-            Ok(Ok(_)) => true,
-            Ok(Err(error)) => error.came_from_peer(),
-            Err(_) => false,
-        };
-        if answers {
+        if runtime.block_on(answers(restoration, member, &node.address)) {
             return Err(ReplicationError::ClusterStillRuns { member });
         }
     }
     Ok(())
+}
+
+/// True if a process that belongs to a cluster runs at the address of a former member.
+async fn answers(restoration: &Restoration, member: MemberId, address: &str) -> bool {
+    let connecting = restoration.transport.connect(address, Expected::Member(member));
+    let mut connection = match timeout(limits::LAST_CALL_TIMEOUT, connecting).await {
+        Ok(Ok(connection)) => connection,
+        // The member may have a certificate that this one does not know.
+        Ok(Err(error)) => return error.came_from_peer(),
+        Err(_) => return false,
+    };
+    // With the operator's own authority, a reinstalled member still has a valid certificate.
+    let hello = Hello {
+        versions: (Version::FIRST, *encoding::readable().end()),
+        lane: Lane::Join,
+        lineage: None,
+        member: restoration.member,
+        target: None,
+        role: Role::Server,
+        session: Session(0),
+        durable_index: 0,
+    };
+    let greeted = timeout(limits::LAST_CALL_TIMEOUT, greet(&mut connection, &hello)).await;
+    !matches!(greeted, Ok(Err(error)) if error.came_from_empty_member())
 }
 
 /// A member of format 5 may not speak TLS, and would look like one that is down. So an open peer

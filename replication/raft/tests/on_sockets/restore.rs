@@ -4,12 +4,14 @@
 use crate::LOOPBACK;
 use crate::support::*;
 use replication_ledger::{LedgerView, MemberId, Outcome, Refusal, Role, Timestamp};
-use replication_raft::transport::memory::MemoryTransport;
+use replication_raft::transport::memory::{MemoryNetwork, MemoryTransport};
 use replication_raft::{
-    ClusterKey, ReplicationError, Restoration, SystemClock, TokioRuntime, restore,
+    ClusterKey, DiskLedger, MemberResources, ProductionMember, ReplicationError, Restoration,
+    SystemClock, TokioRuntime, restore,
 };
 use std::sync::Arc;
 use storage::BackupOrigin;
+use storage::memory::MemoryLogStore;
 
 fn restoration(member: u64, renew_known: bool) -> Restoration {
     // The member draws its keys when it starts.
@@ -103,4 +105,45 @@ async fn a_restored_cluster_keeps_its_promises_and_makes_no_new_ones() {
         until::<TokioRuntime>("it leads again", || again.leader() == Some(MemberId(9))).await;
         again.stop().await.expect("stops");
     }
+}
+
+/// In memory every connection succeeds, as with a valid certificate of the operator's own CA.
+// proves [AV-I7]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_running_member_prevents_a_restore_but_a_reinstalled_one_does_not() {
+    let _machine = crate::ONE_AT_A_TIME.lock().await;
+    let network: Arc<MemoryNetwork> = Arc::default();
+    let transport = |at| Arc::new(MemoryTransport::<TokioRuntime>::new(Arc::clone(&network), at));
+    let folders = [(); 4].map(|()| tempfile::tempdir().expect("a temporary directory"));
+    let start = async |place: usize| {
+        let resources = MemberResources {
+            log: Arc::new(MemoryLogStore::synchronous()),
+            ledger: Arc::new(DiskLedger::open(folders[place].path()).expect("opens")),
+            transport: transport("old"),
+            clock: Arc::new(SystemClock),
+            entropy: Arc::new(SystemClock),
+            has_threads: true,
+        };
+        let options = options(1, Role::Server, "old");
+        ProductionMember::start_production(options, resources).await.expect("starts")
+    };
+    let old = start(0).await;
+    let cluster = old.init().await.expect("founds a cluster").0;
+    in_quorum(&old).await;
+    let (file, program) = (folders[0].path().join("backup"), "test".to_owned());
+    let origin = BackupOrigin { cluster, member: 1, taken_at_seconds: 9, program, keys: None };
+    old.ledger().write_backup(&file, &origin, &Default::default(), true).expect("written");
+    let restore_in = async |place: usize| {
+        let (path, file) = (folders[place].path().to_owned(), file.clone());
+        let restoration = Restoration { transport: transport("new"), ..restoration(9, false) };
+        let work = move || restore(&path, &file, &restoration);
+        tokio::task::spawn_blocking(work).await.expect("no panic")
+    };
+    let refused = restore_in(1).await;
+    assert!(matches!(refused, Err(ReplicationError::ClusterStillRuns { .. })), "{refused:?}");
+
+    old.stop().await.expect("stops");
+    let reinstalled = start(2).await;
+    restore_in(3).await.expect("restores");
+    reinstalled.stop().await.expect("stops");
 }

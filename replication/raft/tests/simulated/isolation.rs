@@ -225,6 +225,37 @@ fn isolated_promises_survive_a_loss_of_power_and_stay_bounded() {
     });
 }
 
+// proves [AV-I7]
+#[test]
+fn only_a_partner_with_a_cluster_stops_a_restarted_server() {
+    for (has_cluster, expected) in
+        [(false, Mode::Isolated), (true, Mode::Silent(replication_member::SilentReason::Starting))]
+    {
+        in_simulation(2, async {
+            let network = Arc::new(MemoryNetwork::default());
+            let mut machines = group(&network, &PAIR).await;
+            shorten_mclt(&machines[0].member, settings_of(&machines[0].member)).await;
+            let mine = owned(&machines[0].member, 1)[0];
+            assert_eq!(ask(&machines[0].member, 1, mine).await, Ok(true));
+            SimRuntime::sleep(Duration::from_secs(2)).await;
+            cut_off(&network, 1, &[2]);
+            machines[1].reinstall().await;
+            if has_cluster {
+                machines[1].member.init().await.expect("founds another cluster");
+            }
+            network.heal_all();
+            machines[0].lose_power().await;
+            SimRuntime::sleep(SHORT_MCLT + Duration::from_secs(5)).await;
+            assert_eq!(machines[0].member.mode(), expected);
+            if !has_cluster {
+                assert_eq!(ask(&machines[0].member, 1, mine).await, Ok(true), "its client renews");
+                assert_partner_down(&mut machines[0], false).await;
+                in_mode(&machines[0].member, Mode::Sole).await;
+            }
+        });
+    }
+}
+
 // proves [AV-I4] [AV-Q9]
 #[test]
 fn a_server_that_can_be_outvoted_serves_until_its_anchor_is_an_mclt_old() {

@@ -120,6 +120,12 @@ impl Machine {
             start(self.id, self.role, &self.network, &self.entropy, &self.log, &self.ledger).await;
     }
 
+    /// Restarts the member with an empty disk, as after a reinstallation.
+    pub async fn reinstall(&mut self) {
+        drop(self.member.abandon().await);
+        *self = Machine::new(self.id, self.role, &self.network, &self.entropy).await;
+    }
+
     /// Restarts the member after the worst damage: only the second copy of its marks is left.
     pub async fn lose_stores(&mut self) {
         let log = spinning(MemoryLogStore::manual);

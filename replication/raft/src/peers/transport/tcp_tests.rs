@@ -171,6 +171,27 @@ async fn an_authority_of_the_operator_says_who_is_who() {
     assert!(first.issue(shown, MemberId(2), Role::Server).is_err());
 }
 
+// proves [AV-I7]
+#[tokio::test]
+async fn a_reinstalled_peer_counts_as_down_but_a_foreign_certificate_does_not() {
+    let with_own_authority = |name| {
+        let (authority, issued) = certificates(&[name]);
+        TcpTransport::with_own_authority(&issued[0].0, &issued[0].1, &authority).expect("usable")
+    };
+    let (keys, other_keys) = (Keys::new(), Keys::new());
+    let peers = [
+        (keys.member(2), false),
+        (other_keys.member(1), true),
+        (with_own_authority("member-2"), true),
+    ];
+    for caller in [keys.member(1), with_own_authority("member-1")] {
+        for (peer, may_serve) in &peers {
+            let error = talk(peer, &caller, Expected::Member(MemberId(2))).await.err();
+            assert_eq!(error.as_ref().map(TransportError::came_from_peer), Some(*may_serve));
+        }
+    }
+}
+
 #[tokio::test]
 async fn ends_and_clocks_do_not_separate_members() {
     for (from, until) in [(2001, 2002), (3001, 3002)] {

@@ -48,6 +48,8 @@ pub struct ShownCertificate {
     is_certified: bool,
     /// It came with the certificate of a cluster's authority. Anybody can claim that.
     claims_cluster: bool,
+    /// It came with the certificate of any authority. Every member of a cluster sends one.
+    has_issuer: bool,
     key: Option<Fingerprint>,
 }
 
@@ -181,7 +183,8 @@ impl Tls {
         // The operator's own authority also certifies machines that have not joined yet.
         let claims_cluster =
             !self.is_own_authority && !issuers.is_empty() && is_named(leaf, ANY_MEMBER);
-        Ok(ShownCertificate { leaf: leaf.clone().into_owned(), is_certified, claims_cluster, key })
+        let (leaf, has_issuer) = (leaf.clone().into_owned(), !issuers.is_empty());
+        Ok(ShownCertificate { leaf, is_certified, claims_cluster, has_issuer, key })
     }
 
     /// Returns why a certificate is not that of the expected peer.
@@ -191,7 +194,7 @@ impl Tls {
         shown: &ShownCertificate,
     ) -> HandshakeRefusal {
         let expects_member = matches!(expected, Expected::Member(_)) && self.trusted.is_some();
-        if !expects_member || self.is_own_authority || shown.is_certified {
+        if !expects_member || self.is_own_authority && shown.has_issuer || shown.is_certified {
             HandshakeRefusal::WrongCertificate
         } else if shown.claims_cluster {
             HandshakeRefusal::WrongCluster
