@@ -117,7 +117,7 @@ impl World {
             Action::Propose(ticket, commands) => {
                 self.propose_as(me, Proposer::Member, commands, Waiter::Member(ticket));
             }
-            Action::MergeJournal(ticket, follows) => self.merge_journal(me, ticket, follows),
+            Action::MergeJournal(ticket, follows, _) => self.merge_journal(me, ticket, follows),
             Action::ForgetJournal(through) => {
                 node.journal.forget(through);
                 node.disk.write(Write::ForgetJournal(through), now);

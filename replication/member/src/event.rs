@@ -116,8 +116,8 @@ pub enum Action {
     EpochStarted(u64),
     /// Send these commands to the leader.
     Propose(Ticket, Vec<Command>),
-    /// Send the next journal records to the leader, beginning after this record number.
-    MergeJournal(Ticket, u64),
+    /// Send journal records to the leader: those after this record number, and at most this many.
+    MergeJournal(Ticket, u64, usize),
     /// Delete the journal records up to this number.
     ForgetJournal(u64),
     /// Ask Raft to let another voter lead.
@@ -139,7 +139,7 @@ pub enum Action {
 pub enum LogEvent {
     /// The quorum is in contact, but has committed nothing for 2 s.
     QuorumStandsStill,
-    /// The quorum did not commit this member's return in time.
+    /// The quorum did not commit a step of this member's return in time.
     ReturnTimedOut,
     /// The drain of this member is complete: it can be stopped without harm to clients.
     DrainDone(MemberId),

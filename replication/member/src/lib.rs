@@ -39,6 +39,7 @@ mod lookout;
 mod marks;
 mod member;
 mod member_view;
+mod merge_progress;
 mod mode;
 mod narrowing;
 mod needs;

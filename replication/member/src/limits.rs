@@ -60,10 +60,13 @@ pub const STEADY_MILLIS_MAX: i64 = 60_000;
 /// Failures that are further apart than this are not added up. The first entry that is applied this
 /// long after a failure restores the trust.
 pub const DISTRUST_MILLIS_MAX: i64 = 600_000;
-/// Timeout of a return, until it is committed and applied. It doubles with each further failure.
+/// Timeout for each step of a return: a batch of journal records, or the final request. It doubles
+/// with each further failure.
 pub const RETURN_MILLIS: i64 = 2_000;
 /// Upper limit of that doubled timeout.
 pub const RETURN_MILLIS_MAX: i64 = 16_000;
+/// The same limit for a server that could serve without a quorum instead of waiting.
+pub const RETURN_WITH_AUTHORITY_MILLIS_MAX: i64 = 4_000;
 
 /// A disk with a write that is unfinished for longer is too slow to serve clients.
 pub const DISK_SLOW_MILLIS: i64 = 1_000;
@@ -111,6 +114,8 @@ pub const OFFER_AHEAD_MILLIS: i64 = 2_000;
 /// Own commands of unknown outcome that a member keeps, at most. With more it begins a new session,
 /// because its return decides the outcome of all earlier commands.
 pub const UNKNOWN_COMMANDS_MAX: usize = 262_144;
+/// Journal records in the first proposal of a merge. They arrive in time on the slowest link.
+pub const MERGE_RECORDS_MIN: usize = 32;
 /// Journal records in one proposal, at most.
 pub const MERGE_RECORDS_MAX: usize = 4_096;
 

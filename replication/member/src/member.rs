@@ -24,6 +24,7 @@ use crate::leading::{Leading, best_heir};
 use crate::lease_clock::{LeaseClock, StoredClock};
 use crate::limits;
 use crate::lookout::{Lookout, Sign};
+use crate::merge_progress::MergeProgress;
 use crate::mode::Mode;
 use crate::needs::OwnNeeds;
 use crate::phase::Phase;
@@ -124,6 +125,7 @@ pub struct Member {
     /// and when the next one may be sent.
     way_back: Option<Ticket>,
     way_back_at: BootTime,
+    merge: MergeProgress,
     /// When this member requested its return last.
     asked_at: Option<SendTime>,
     /// The ledger refused the return that this member has requested.
@@ -193,6 +195,7 @@ impl Member {
             next_ticket: 1,
             way_back: None,
             way_back_at: boot,
+            merge: MergeProgress::begin(0, boot),
             asked_at: None,
             is_return_refused: false,
             returned_index: None,
@@ -228,7 +231,7 @@ impl Member {
         }
         self.watch_quorum(facts, globals);
         self.compare_states(facts, globals, &mut actions);
-        self.watch_return(globals);
+        self.watch_return(facts, globals);
         while let Some(next) = self.next_phase(facts, globals) {
             self.enter(next, facts, globals, &mut actions);
         }
@@ -374,8 +377,12 @@ impl Member {
         }
     }
 
-    /// Notes the log index at which this member's return was applied at the latest.
-    fn watch_return(&mut self, globals: &Globals) {
+    /// Notes the progress of the merge, and the log index at which this member's return was applied
+    /// at the latest.
+    fn watch_return(&mut self, facts: &Facts<'_>, globals: &Globals) {
+        if self.phase == Phase::Merging {
+            self.merge.observe(merged_sequence(globals, self.me), facts.boot);
+        }
         let own = globals.members.get(&self.me).filter(|own| self.is_in_session(own));
         if self.phase == Phase::Asking && own.is_some() {
             self.returned_index.get_or_insert(globals.applied_index);

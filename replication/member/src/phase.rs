@@ -7,7 +7,7 @@
 //! | `Renewing` | silent: returning | no | a new session number is on the disk |
 //! | `Waiting` | silent: no quorum (1) | no | a quorum is trusted, or isolated service is allowed |
 //! | `Isolated` | isolated | yes, journal first | a quorum is trusted, or the authority is over |
-//! | `Merging` | silent: returning | no | the journal is merged, or the quorum is lost |
+//! | `Merging` | silent: returning | no | the journal is merged, a batch times out, or the quorum is lost |
 //! | `Asking` | silent: returning | no | the return succeeds or fails, or the quorum is lost |
 //! | `Serving` | quorum, or sole | yes, log first | the quorum or this member counts as lost |
 //! | `Stalled` | silent: disk slow | no | the disk is quick again |

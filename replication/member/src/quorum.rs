@@ -131,10 +131,14 @@ impl Quorum {
         is_moving && self.applied.1 > failure.at && now.millis_since(self.steady_since) >= needed
     }
 
-    /// The timeout of a return, in milliseconds.
-    pub(crate) fn return_millis(&self) -> i64 {
+    /// The timeout for one step of a return, in milliseconds.
+    pub(crate) fn return_millis(&self, may_isolate: bool) -> i64 {
         let count = self.failure.map_or(1, |failure| failure.count);
-        doubled(limits::RETURN_MILLIS, count, limits::RETURN_MILLIS_MAX) + 2 * self.patience_millis
+        let max = match may_isolate {
+            true => limits::RETURN_WITH_AUTHORITY_MILLIS_MAX,
+            false => limits::RETURN_MILLIS_MAX,
+        };
+        doubled(limits::RETURN_MILLIS, count, max) + 2 * self.patience_millis
     }
 }
 
@@ -190,7 +194,7 @@ mod tests {
             }
             assert_eq!(now - failed_at, needed);
         }
-        assert_eq!(quorum.return_millis(), limits::RETURN_MILLIS_MAX);
+        assert_eq!([quorum.return_millis(true), quorum.return_millis(false)], [4_000, 16_000]);
     }
 
     // proves [AV-D3]

@@ -307,7 +307,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
                 self.clear(marks::PLAN);
             }
             Action::Propose(ticket, commands) => self.propose(ticket, commands),
-            Action::MergeJournal(ticket, follows) => self.merge_journal(ticket, follows),
+            Action::MergeJournal(ticket, follows, len) => self.merge_journal(ticket, follows, len),
             Action::ForgetJournal(through) => {
                 tracing::info!(event = "journal_merged", session = self.member.session().0);
                 self.journal.gate.write().forget(through);
@@ -376,7 +376,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
 
     /// Proposes to merge the next records of the journal. The disk worker reads them, so that a
     /// slow disk does not delay the driver.
-    fn merge_journal(&self, ticket: Ticket, follows: u64) {
+    fn merge_journal(&self, ticket: Ticket, follows: u64, len: usize) {
         let now = self.promise_time();
         let mut commands = {
             let view = self.ledger.view();
@@ -384,7 +384,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
         };
         let (proposals, on_outcome) = (Arc::clone(&self.proposals), self.on_outcome(ticket));
         self.disk_worker().queue(move |log| {
-            let records = read_journal(log, follows).take(limits::MERGE_RECORDS_MAX);
+            let records = read_journal(log, follows).take(len);
             let records = records.collect::<Result<Vec<_>, _>>()?;
             commands.extend(plan_merges(records, follows, now));
             proposals.propose(Proposer::Member, commands, on_outcome);

@@ -597,7 +597,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "return_timed_out",
         "This member timed out while resynchronizing with the cluster after a loss of quorum. It \
-         will stay in its current operating mode and retry later.",
+         will retry later, and serves clients without a quorum meanwhile if it may. If this \
+         repeats, check that the member can connect to the leader's peer port.",
     ),
     (
         "member_replaced",

@@ -22,7 +22,8 @@ const SILENT: [(&str, &str, &str); 8] = [
     (
         "returning",
         "is replicating the leases that it granted while it had no quorum",
-        "No action is needed. The member will resume service automatically.",
+        "The member normally resumes service automatically. If its log shows `return_timed_out`, \
+         make sure that it can connect to the leader's peer port.",
     ),
     (
         "not_a_voter",
@@ -152,8 +153,8 @@ fn isolated(member: &Member, evidence: &Evidence) -> ServiceProblem {
     let advice = match cluster.members.iter().all(|other| other.contact) {
         true => {
             "This is normal for a moment after a member stops. If the problem persists, check the \
-             members for high load and slow disks. The server will return to normal service \
-             automatically."
+             members for high load and slow disks, and for firewall rules that block a peer port. \
+             The server will return to normal service automatically."
         }
         false => PARTNER_DOWN,
     };

@@ -6,6 +6,7 @@ use crate::authority_terms;
 use crate::event::{Action, LogEvent, Ticket};
 use crate::facts::Facts;
 use crate::limits;
+use crate::merge_progress::MergeProgress;
 use crate::phase::Phase;
 use replication_ledger::{Command, Globals, MemberRecord, Role, Session, Version, merged_sequence};
 
@@ -56,6 +57,9 @@ impl Member {
                 (next != self.phase).then_some(next)
             }
             Phase::Merging if !has_quorum => Some(Phase::Waiting),
+            Phase::Merging if self.is_overdue(self.merge.moved_at, facts, globals) => {
+                Some(Phase::Waiting)
+            }
             Phase::Merging => {
                 // [AV-G2] The return is requested only after every record of the closed journal is
                 // merged.
@@ -71,7 +75,7 @@ impl Member {
                     self.returned_index.is_some_and(|index| facts.disk.durable_index >= index);
                 match is_durable && own.is_some_and(|own| self.is_in_session(own)) {
                     true => Some(Phase::Serving),
-                    false => self.has_waited_for_return(now).then_some(Phase::Renewing),
+                    false => self.is_overdue(self.since, facts, globals).then_some(Phase::Renewing),
                 }
             }
             Phase::Serving => {
@@ -99,8 +103,11 @@ impl Member {
         own.lost.is_none() && own.session == self.session
     }
 
-    pub(super) fn has_waited_for_return(&self, now: BootTime) -> bool {
-        now.millis_since(self.since) >= self.quorum.return_millis()
+    /// True if the step of a return that began at this moment has timed out.
+    // [AV-N2] A member may receive the log, and still be unable to reach the leader.
+    fn is_overdue(&self, begun: BootTime, facts: &Facts<'_>, globals: &Globals) -> bool {
+        facts.boot.millis_since(begun)
+            >= self.quorum.return_millis(self.may_isolate(facts, globals))
     }
 
     // [AV-I4] Isolated service needs a server that is enrolled, has a vote and still has authority.
@@ -257,6 +264,9 @@ impl Member {
                 actions.push(Action::StoreSession(self.session));
             }
             Phase::Isolated => actions.push(Action::OpenJournal(self.number)),
+            Phase::Merging => {
+                self.merge = MergeProgress::begin(merged_sequence(globals, self.me), now);
+            }
             Phase::Asking => {
                 let returned = Command::ContactRestored { member: self.me, session: self.session };
                 let mut commands = vec![returned];
@@ -311,9 +321,10 @@ impl Member {
         if !self.quorum.works(now) || before == Phase::Serving && self.is_too_slow(facts) {
             self.quorum.failed(now);
             actions.push(Action::Log(LogEvent::QuorumStandsStill));
-        } else if before == Phase::Asking
-            && self.phase == Phase::Renewing
-            && !self.is_return_refused
+        } else if matches!(
+            (before, self.phase),
+            (Phase::Merging, Phase::Waiting) | (Phase::Asking, Phase::Renewing)
+        ) && !self.is_return_refused
         {
             self.quorum.failed(now);
             actions.push(Action::Log(LogEvent::ReturnTimedOut));
@@ -343,7 +354,7 @@ impl Member {
                 if is_durable && merged < facts.disk.journal_last {
                     let ticket = self.ticket();
                     self.way_back = Some(ticket);
-                    actions.push(Action::MergeJournal(ticket, merged));
+                    actions.push(Action::MergeJournal(ticket, merged, self.merge.batch_len));
                 }
             }
             _ => {}

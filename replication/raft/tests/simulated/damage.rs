@@ -6,7 +6,7 @@ use crate::support::*;
 use openraft::AsyncRuntime;
 use replication_ledger::{LedgerView, MemberId, Outcome, Refusal, Role, waits_for_unseen};
 use replication_member::Mode;
-use replication_raft::transport::memory::MemoryNetwork;
+use replication_raft::transport::memory::{Firewall, MemoryNetwork};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -82,7 +82,7 @@ fn a_damaged_member_makes_no_quorum_with_one_that_lacks_entries() {
             if has_asked {
                 network.heal_all();
                 cut(&network, behind, leader);
-                network.block(&address(leader), &address(damaged));
+                network.block(&address(leader), &address(damaged), Firewall::DropsNew);
             }
             SimRuntime::sleep(Duration::from_secs(10)).await;
             assert_ne!(machines[place(behind)].member.leader(), Some(MemberId(behind)));

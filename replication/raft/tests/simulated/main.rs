@@ -2,6 +2,7 @@
 
 mod damage;
 mod distance;
+mod firewalls;
 mod forwarding;
 mod idle;
 mod isolation;

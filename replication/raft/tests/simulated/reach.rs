@@ -5,7 +5,7 @@ use crate::support::simulated::{Machine, SimMember, address, group};
 use crate::support::*;
 use openraft::AsyncRuntime;
 use replication_ledger::{MemberId, Outcome, Role};
-use replication_raft::transport::memory::MemoryNetwork;
+use replication_raft::transport::memory::{Firewall, MemoryNetwork};
 use replication_raft::{MemberStatus, ReplicationError};
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,7 +29,7 @@ fn a_member_that_one_voter_cannot_reach_gets_no_vote_and_the_pair_goes_on() {
         let token = pair[0].member.mint_join_token().expect("belongs to a cluster");
         let join = || third.member.join(pair[0].member.peer_address(), &token);
 
-        network.block(&address(2), &address(3));
+        network.block(&address(2), &address(3), Firewall::DropsNew);
         let refused = join().await.err();
         let names_both = matches!(
             &refused,
@@ -42,7 +42,7 @@ fn a_member_that_one_voter_cannot_reach_gets_no_vote_and_the_pair_goes_on() {
         network.heal_all();
         join().await.expect("its id and the token are as good as before");
         // From now on, member 2 cannot reach it again.
-        network.block(&address(2), &address(3));
+        network.block(&address(2), &address(3), Firewall::DropsNew);
         SimRuntime::sleep(Duration::from_secs(20)).await;
         for (client, machine) in (1..).zip(&pair) {
             let third = seen(&machine.member, 3).expect("is a member");
@@ -99,7 +99,7 @@ fn a_join_continues_if_the_leader_changes_during_the_connectivity_check() {
         let token = first.mint_join_token().expect("belongs to a cluster");
         assert_eq!(first.leader(), Some(MemberId(1)));
 
-        network.block(&address(2), &address(3));
+        network.block(&address(2), &address(3), Firewall::DropsNew);
         let transfer = async {
             SimRuntime::sleep(Duration::from_millis(500)).await;
             first.transfer_leader(MemberId(2)).await.expect("both servers are running");

@@ -27,16 +27,28 @@ pub struct MemoryNetwork {
 
 #[derive(Default)]
 struct State {
-    listeners: BTreeMap<String, mpsc::Sender<Connection>>,
+    /// For each address, the machine that began to listen there last.
+    listeners: BTreeMap<String, (String, mpsc::Sender<Connection>)>,
     /// Pairs of sender and receiver: frames from the first to the second are lost.
     cut: BTreeSet<(String, String)>,
-    /// Pairs of sender and receiver: the first cannot open a connection to the second.
-    blocked: BTreeSet<(String, String)>,
+    /// The rules for connections that the first machine opens to the second.
+    blocked: BTreeMap<(String, String), Firewall>,
     latency: Duration,
     /// The links of distant members, by their addresses.
     links: BTreeMap<String, Link>,
     /// The number of frames on these links.
     frames: u64,
+}
+
+/// What a firewall does to the connections that one machine opens to another.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Firewall {
+    /// New connections time out. Established ones keep working.
+    DropsNew,
+    /// New connections are refused. Established ones keep working.
+    RefusesNew,
+    /// New connections time out, and established ones break.
+    DropsAll,
 }
 
 /// The link between one member and all others. Each connection has the whole bandwidth.
@@ -83,10 +95,10 @@ impl MemoryNetwork {
         self.state.lock().cut.insert((from.to_owned(), to.to_owned()));
     }
 
-    /// Drops new connections from one address to the other, as a firewall does. Open connections
-    /// stay, and so does the opposite direction.
-    pub fn block(&self, from: &str, to: &str) {
-        self.state.lock().blocked.insert((from.to_owned(), to.to_owned()));
+    /// Blocks the connections that one address opens to the other. Those that are opened in the
+    /// opposite direction keep working.
+    pub fn block(&self, from: &str, to: &str, firewall: Firewall) {
+        self.state.lock().blocked.insert((from.to_owned(), to.to_owned()), firewall);
     }
 
     /// Undoes [`MemoryNetwork::cut`].
@@ -101,9 +113,8 @@ impl MemoryNetwork {
         state.blocked.clear();
     }
 
-    fn may_connect(&self, from: &str, to: &str) -> bool {
-        let is_blocked = self.state.lock().blocked.contains(&(from.to_owned(), to.to_owned()));
-        !is_blocked && !self.is_cut(from, to) && !self.is_cut(to, from)
+    fn firewall(&self, from: &str, to: &str) -> Option<Firewall> {
+        self.state.lock().blocked.get(&(from.to_owned(), to.to_owned())).copied()
     }
 
     fn is_cut(&self, from: &str, to: &str) -> bool {
@@ -131,14 +142,18 @@ impl<RT: AsyncRuntime> Transport for MemoryTransport<RT> {
         address: &str,
         _expected: Expected,
     ) -> BoxFuture<'static, Result<Connection, TransportError>> {
-        let (network, from, to) =
+        let (network, from, address) =
             (Arc::clone(&self.network), self.address.clone(), address.to_owned());
         Box::pin(async move {
             let refused = |kind: io::ErrorKind| TransportError::Connect {
-                address: to.clone(),
+                address: address.clone(),
                 source: Arc::new(kind.into()),
             };
-            if !network.may_connect(&from, &to) {
+            let listener = network.state.lock().listeners.get(&address).cloned();
+            let to = listener.as_ref().map_or(&address, |(machine, _)| machine).clone();
+            let firewall = network.firewall(&from, &to);
+            let is_dropped = matches!(firewall, Some(Firewall::DropsNew | Firewall::DropsAll));
+            if is_dropped || network.is_cut(&from, &to) || network.is_cut(&to, &from) {
                 RT::sleep(limits::CONNECT_DEADLINE).await;
                 return Err(refused(io::ErrorKind::TimedOut));
             }
@@ -150,10 +165,11 @@ impl<RT: AsyncRuntime> Transport for MemoryTransport<RT> {
                 // The handshakes of TCP and TLS.
                 RT::sleep(4 * link.latency).await;
             }
-            let listener = network.state.lock().listeners.get(&to).cloned();
-            let listener = listener.ok_or_else(|| refused(io::ErrorKind::ConnectionRefused))?;
-            let (near_out, far_in) = wire::<RT>(&network, &from, &to);
-            let (far_out, near_in) = wire::<RT>(&network, &to, &from);
+            let listener = listener.filter(|_| firewall.is_none());
+            let (_, listener) =
+                listener.ok_or_else(|| refused(io::ErrorKind::ConnectionRefused))?;
+            let (near_out, far_in) = wire::<RT>(&network, &from, &to, true);
+            let (far_out, near_in) = wire::<RT>(&network, &to, &from, false);
             let connection = |outgoing, incoming| Connection {
                 caller: None,
                 binding: None,
@@ -174,21 +190,24 @@ impl<RT: AsyncRuntime> Transport for MemoryTransport<RT> {
 
     fn listen(&self, address: &str) -> BoxFuture<'static, Result<Listener, TransportError>> {
         let (sender, connections) = mpsc::channel(limits::CONNECTION_QUEUE_FRAMES);
-        self.network.state.lock().listeners.insert(address.to_owned(), sender);
+        let listener = (self.address.clone(), sender);
+        self.network.state.lock().listeners.insert(address.to_owned(), listener);
         let address = address.to_owned();
         Box::pin(async move { Ok(Listener { address, connections }) })
     }
 }
 
-/// One direction of a connection.
+/// One direction of a connection. `is_outbound` is true for the frames of the side that opened it.
 fn wire<RT: AsyncRuntime>(
     network: &Arc<MemoryNetwork>,
     from: &str,
     to: &str,
+    is_outbound: bool,
 ) -> (mpsc::Sender<Frame>, mpsc::Receiver<Frame>) {
     let (sender, sent) = mpsc::channel(limits::CONNECTION_QUEUE_FRAMES);
     let (arriving, receiver) = mpsc::channel(limits::CONNECTION_QUEUE_FRAMES);
-    let carrier = carry::<RT>(Arc::clone(network), from.to_owned(), to.to_owned(), sent, arriving);
+    let (network, from, to) = (Arc::clone(network), from.to_owned(), to.to_owned());
+    let carrier = carry::<RT>(network, from, to, is_outbound, sent, arriving);
     drop(RT::spawn(carrier));
     (sender, receiver)
 }
@@ -197,11 +216,16 @@ async fn carry<RT: AsyncRuntime>(
     network: Arc<MemoryNetwork>,
     from: String,
     to: String,
+    is_outbound: bool,
     mut sent: mpsc::Receiver<Frame>,
     arriving: mpsc::Sender<Frame>,
 ) {
     let mut flying: VecDeque<(RT::Instant, Frame)> = VecDeque::new();
     let mut free_at = RT::Instant::now();
+    let is_lost = || {
+        network.is_cut(&from, &to)
+            || is_outbound && network.firewall(&from, &to) == Some(Firewall::DropsAll)
+    };
     loop {
         let landing = flying.front().map(|(at, _)| *at);
         let next = async {
@@ -217,7 +241,7 @@ async fn carry<RT: AsyncRuntime>(
                     return;
                 }
             }
-            Select2::Second(Some(_)) if network.is_cut(&from, &to) => {
+            Select2::Second(Some(_)) if is_lost() => {
                 RT::sleep(limits::TCP_USER_TIMEOUT).await;
                 return;
             }

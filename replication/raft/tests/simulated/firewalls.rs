@@ -1,0 +1,111 @@
+//! Returns that make no progress because of a one-way firewall, and those that are merely slow.
+
+use crate::support::runtime::{SimRuntime, elapsed};
+use crate::support::simulated::*;
+use crate::support::*;
+use openraft::AsyncRuntime;
+use replication_ledger::{Bind, Command, LeaseKey, LedgerView, MemberId, Outcome, Role};
+use replication_member::Mode;
+use replication_raft::transport::memory::{Firewall, Link, MemoryNetwork};
+use std::sync::Arc;
+use std::time::Duration;
+
+const WITH_WITNESS: [Role; 3] = [Role::Server, Role::Server, Role::Witness];
+
+/// Returns a bind whose lease is short enough for an isolated server.
+fn short_bind(client: u32, address: LeaseKey) -> Command {
+    let Command::Bind(bind) = bind(client, address) else { unreachable!("bind makes binds") };
+    Command::Bind(Box::new(Bind { lease_seconds: 600, ..*bind }))
+}
+
+/// Returns the longest time for which the server does not serve. With `renewed`, a client renews
+/// that lease all the time, and only its replies count.
+async fn longest_silence(
+    member: &SimMember,
+    renewed: Option<LeaseKey>,
+    time: Duration,
+) -> Duration {
+    let end = elapsed() + time;
+    let (mut served_at, mut longest) = (elapsed(), Duration::ZERO);
+    while elapsed() < end {
+        let is_served = match renewed {
+            Some(address) => {
+                matches!(member.propose(short_bind(1, address)).await, Ok(Outcome::Bound { .. }))
+            }
+            None => member.mode().serves(),
+        };
+        longest = longest.max(elapsed() - served_at);
+        if is_served {
+            served_at = elapsed();
+        }
+        SimRuntime::sleep(Duration::from_millis(250)).await;
+    }
+    longest
+}
+
+// proves [AV-N2] [AV-D3]
+#[test]
+fn a_server_behind_a_one_way_firewall_keeps_serving() {
+    let cases = [
+        (&WITH_WITNESS[..], (2, 1), Firewall::DropsAll, true),
+        (&WITH_WITNESS[..], (2, 1), Firewall::RefusesNew, false),
+        (&WITH_WITNESS[..], (1, 2), Firewall::DropsAll, true),
+        (&WITH_WITNESS[..2], (2, 1), Firewall::DropsNew, true),
+    ];
+    for (seed, case @ (roles, (from, to), firewall, has_journal)) in (1..).zip(cases) {
+        SimRuntime::with_seed(seed).block_on(async {
+            let network = Arc::new(MemoryNetwork::default());
+            let mut machines = group(&network, roles).await;
+            assert_eq!(machines[0].member.leader(), Some(MemberId(1)));
+            let address_of_client = owned(&machines[1].member, 1)[0];
+            let bound = machines[1].member.propose(short_bind(1, address_of_client)).await;
+            assert!(matches!(bound, Ok(Outcome::Bound { .. })), "{bound:?}");
+            SimRuntime::sleep(Duration::from_secs(2)).await;
+            network.block(&address(from), &address(to), firewall);
+            if firewall != Firewall::DropsAll {
+                // The restart ends the established connections.
+                machines[1].lose_power().await;
+            }
+            let member = &machines[1].member;
+            // In a minute, the timeout of a return reaches its upper limit.
+            let time = Duration::from_secs(if seed == 1 { 60 } else { 20 });
+            let renewed = has_journal.then_some(address_of_client);
+            let silence = longest_silence(member, renewed, time).await;
+            assert!(silence < Duration::from_secs(5), "{case:?}: {silence:?}");
+
+            network.heal_all();
+            let mode = member.wait_for_mode(Mode::commits, Duration::from_secs(70)).await;
+            assert_eq!(mode, Mode::Quorum, "{case:?}");
+        });
+    }
+}
+
+// proves [AV-N2]
+#[test]
+fn a_large_journal_is_merged_over_a_slow_link_in_one_attempt() {
+    for (bytes_per_second, records) in [(8_000, 600), (125_000, 6_000)] {
+        SimRuntime::with_seed(1).block_on(async {
+            let network = Arc::new(MemoryNetwork::default());
+            let machines = group(&network, &WITH_WITNESS[..2]).await;
+            let member = &machines[1].member;
+            network.cut(&address(1), &address(2));
+            network.cut(&address(2), &address(1));
+            member.wait_for_mode(|mode| mode == Mode::Isolated, TIMEOUT).await;
+            let addresses = owned(member, records);
+            let binds = (1..).zip(&addresses).map(|(client, at)| short_bind(client, *at));
+            member.propose_many(binds.collect(), Box::new(drop));
+            SimRuntime::sleep(Duration::from_secs(3)).await;
+
+            let latency = Duration::from_millis(20);
+            network.set_link(&address(2), Link { latency, bytes_per_second, loses_one_of: 1_000 });
+            network.heal_all();
+            member.wait_for_mode(|mode| mode != Mode::Isolated, TIMEOUT).await;
+            let begun = elapsed();
+            let mode = member.wait_for_mode(Mode::serves, Duration::from_secs(60)).await;
+            assert_eq!(mode, Mode::Quorum, "{bytes_per_second} B/s, after {:?}", elapsed() - begun);
+            assert!(elapsed() - begun > Duration::from_secs(5), "the merge outlasts a timeout");
+            let view = machines[0].member.view();
+            assert!(addresses.iter().all(|address| view.binding(*address).is_some()));
+        });
+    }
+}
