@@ -1,6 +1,6 @@
 //! A member starts with an older state of its disk, as after a snapshot of its virtual machine was
-//! restored. It must stop, the others must continue, and it must not prevent a partner-down
-//! (docs/develop/promises.md, R1).
+//! restored. With a witness it must recover by itself. In a pair it must stop, and must not prevent
+//! a partner-down (docs/develop/promises.md, R1).
 
 use std::path::Path;
 use std::process::Command;
@@ -32,6 +32,17 @@ pub(crate) fn in_mode(member: &MemberProcess, mode: &str) -> Result<()> {
     .with_context(|| member.last_words())
 }
 
+/// Waits until a rolled-back member has a quorum, and holds addresses for its lost journal.
+pub(crate) fn has_recovered(member: &MemberProcess) -> Result<()> {
+    in_mode(member, "cannot be reassigned until")?;
+    in_mode(member, "mode       quorum")?;
+    let set_aside = member.data_dir().join("damaged").read_dir()?.flatten();
+    let has_both =
+        |folder: &Path| ["log", "ledger-current"].iter().all(|name| folder.join(name).exists());
+    ensure!(set_aside.map(|entry| entry.path()).any(|folder| has_both(&folder)));
+    Ok(())
+}
+
 /// Stops the second server and copies its disk, runs it for a while, and then restores the copy.
 fn set_back(cluster: &mut Cluster) -> Result<()> {
     let data = cluster.members[1].data_dir();
@@ -50,10 +61,11 @@ fn set_back(cluster: &mut Cluster) -> Result<()> {
 
 // proves [AV-R1]
 #[test]
-fn a_member_with_an_older_disk_stops_and_the_others_go_on() -> Result<()> {
+fn a_member_with_an_older_disk_recovers_and_the_others_go_on() -> Result<()> {
     let mut cluster = Cluster::start(2, true)?;
     set_back(&mut cluster)?;
-    in_mode(&cluster.members[1], "silent (replaced)")?;
+    has_recovered(&cluster.members[1])?;
+    ensure!(cluster.members[1].leases()?.leases.len() == 1, "it has the lease that it had lost");
     for place in [0, 2] {
         ensure!(cluster.members[place].is_ready(), "{}", cluster.members[place].last_words());
     }

@@ -5,14 +5,14 @@ use std::fs;
 use std::net::Ipv4Addr;
 use std::process::Output;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use tests::client::Client;
 use tests::cluster::{Cluster, NETWORK, has_its_share, seen, status};
 use tests::member::MemberProcess;
 use tests::wait::{self, TIMEOUT};
 
 use crate::formation::refused;
-use crate::older_disk::{copy, in_mode};
+use crate::older_disk::{copy, has_recovered, in_mode};
 
 /// Runs `cluster rejoin` at the second member, towards the first.
 pub(crate) fn rejoin(cluster: &Cluster, token: &str, more: &[&str]) -> Result<Output> {
@@ -182,25 +182,40 @@ fn set_back(cluster: &mut Cluster) -> Result<Ipv4Addr> {
     cluster.members[1].start()?;
     let address = lease_in_journal(cluster, 2)?;
     others(cluster, MemberProcess::start)?;
-    in_mode(&cluster.members[1], "silent (replaced)")?;
     Ok(address)
 }
 
 // proves [AV-R2]
 #[test]
-fn a_member_with_an_older_disk_is_removed_by_its_rejoin() -> Result<()> {
+fn a_member_with_an_older_disk_merges_its_whole_journal() -> Result<()> {
     let mut cluster = started(true)?;
     let address = set_back(&mut cluster)?;
-    in_mode(&cluster.members[0], "mode       quorum")?;
-    done(&rejoin(&cluster, &cluster.join_token()?, &["--id", "7"])?, &["member 7 has joined"])?;
-    is_back(&cluster, 7, address)
+    has_recovered(&cluster.members[1])?;
+    cluster.wait_level()?;
+    let leases = cluster.members[0].leases()?.leases;
+    ensure!(leases.iter().any(|lease| lease.ip == address && lease.state == "active"));
+    Ok(())
 }
 
 #[test]
-fn in_a_pair_the_member_with_an_older_disk_names_the_command_for_its_partner() -> Result<()> {
+fn in_a_pair_the_advice_for_a_member_with_an_older_disk_works() -> Result<()> {
     let mut cluster = started(false)?;
     let address = set_back(&mut cluster)?;
+    let [partner, member] = &cluster.members[..] else { unreachable!("it is a pair") };
+    in_mode(member, "silent (replaced)")?;
     refused(&rejoin(&cluster, &cluster.join_token()?, &[])?, &["leasehold cluster replace 2"])?;
-    done(&rejoin(&cluster, &replace_second(&cluster)?, &[])?, &["member 3 has joined"])?;
+
+    let shown = String::from_utf8(member.command(&["status"])?.stdout)?;
+    let shown = shown.split_whitespace().collect::<Vec<_>>().join(" ");
+    ensure!(shown.contains(&format!("if {} has no quorum", partner.name)), "{shown}");
+    let advised = |verb: &str| {
+        let mut commands = shown.split('`').filter_map(|text| text.strip_prefix("leasehold "));
+        let command = commands.find(|command| command.starts_with(&format!("cluster {verb} ")));
+        command.map(|command| command.split(' ').collect::<Vec<_>>()).context(shown.clone())
+    };
+    let replace = [advised("replace")?, vec!["--yes"]].concat();
+    let said = wait::until("replacement", TIMEOUT, || partner.succeed(&replace).ok())?;
+    let token = said.lines().last().unwrap_or_default();
+    done(&member.command_with_input(&advised("rejoin")?, token)?, &["member 3 has joined"])?;
     is_back(&cluster, 3, address)
 }

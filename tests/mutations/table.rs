@@ -644,8 +644,8 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         name: "OlderDiskTaken",
         breaks: "AV-R1, row 10: a member whose disk was set back votes",
         file: "replication/raft/src/peers/identity.rs",
-        text: "known.session > theirs.session || known.durable_index > theirs.durable_index",
-        by: "known.session > theirs.session && known.durable_index > theirs.durable_index",
+        text: "known.session > theirs.session || durable_index > theirs.durable_index",
+        by: "known.session > theirs.session && durable_index > theirs.durable_index",
         noticed: Noticed::Test(&["--package", "replication-raft", "--lib", "a_disk_that_is_older"]),
     },
     Mutation {

@@ -22,6 +22,9 @@ pub enum ReplacedReason {
     OlderDisk,
     /// An operator removed the member.
     Removed,
+    /// Like `OlderDisk`, but the member may keep its id. It asks the other voters, and then starts
+    /// again to rebuild its data. Stored since format 9.
+    RolledBack,
 }
 
 /// An event that a member handles.
@@ -44,7 +47,7 @@ pub enum Event {
     },
     /// The host of another member refused a connection, or the process there has no cluster.
     PeerDown(MemberId),
-    /// Another member refused this one permanently.
+    /// Another member refused this one, and will do so for as long as it has these data.
     Refused(ReplacedReason),
     /// The replaced log has every committed entry again that any voter still has.
     CaughtUp {

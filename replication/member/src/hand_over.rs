@@ -83,7 +83,8 @@ pub fn journal_to_hand_over(
     reason: Option<ReplacedReason>,
     receiver: Receiver,
 ) -> impl Iterator<Item = JournalRecord> {
-    let is_set_back = reason == Some(ReplacedReason::OlderDisk);
+    let is_set_back =
+        matches!(reason, Some(ReplacedReason::OlderDisk | ReplacedReason::RolledBack));
     let shift = if is_set_back { receiver.merged_sequence } else { 0 };
     journal.into_iter().map(move |it| JournalRecord { sequence: it.sequence + shift, ..it })
 }
@@ -197,6 +198,7 @@ mod tests {
             records.map(|record| record.sequence).collect()
         };
         assert_eq!(planned(ReplacedReason::OlderDisk), [6, 7]);
+        assert_eq!(planned(ReplacedReason::RolledBack), [6, 7]);
         assert_eq!(planned(ReplacedReason::Removed), [6]);
     }
 }

@@ -25,7 +25,7 @@ use crate::lease_clock::{LeaseClock, StoredClock};
 use crate::limits;
 use crate::lookout::{Lookout, Sign};
 use crate::merge_progress::MergeProgress;
-use crate::mode::Mode;
+use crate::mode::{Mode, SilentReason};
 use crate::needs::OwnNeeds;
 use crate::phase::Phase;
 use crate::quorum::Quorum;
@@ -480,6 +480,9 @@ impl Member {
         let is_only_voter = facts.raft.voters.iter().flatten().all(|voter| *voter == self.me);
         let asserted = globals.assertion.is_some_and(|assertion| assertion.survivor == self.me);
         let is_voter = facts.raft.is_voter(self.me);
+        if self.phase == Phase::Replaced && self.is_rolled_back() {
+            return Mode::Silent(SilentReason::Starting);
+        }
         self.phase.mode(asserted && is_only_voter, is_voter, self.had_contact)
     }
 
@@ -534,14 +537,23 @@ impl Member {
         self.settled_index
     }
 
-    /// The state of the repair, if a damaged log was replaced and that is not over.
-    pub fn repair(&self) -> Option<Repair> {
-        self.repair
+    /// The reason why the cluster continued without this member, if it did.
+    pub fn replaced(&self) -> Option<ReplacedReason> {
+        self.replaced
     }
 
-    /// True from the replacement of a damaged log until the next return.
+    fn is_rolled_back(&self) -> bool {
+        self.replaced == Some(ReplacedReason::RolledBack)
+    }
+
+    /// The state of the repair of a damaged or rolled-back log, while that is not over.
+    pub fn repair(&self) -> Option<Repair> {
+        self.is_rolled_back().then_some(Repair::Unproven { lacks_journal: true }).or(self.repair)
+    }
+
+    /// True from the discovery of such a log until the next return.
     pub fn is_unproven(&self) -> bool {
-        self.repair.is_some_and(Repair::is_unproven)
+        self.repair().is_some_and(Repair::is_unproven)
     }
 
     /// The sign because of which this server of a pair keeps to its authority.

@@ -12,10 +12,12 @@
 //! | `Serving` | quorum, or sole | yes, log first | the quorum or this member counts as lost |
 //! | `Stalled` | silent: disk slow | no | the disk is quick again |
 //! | `Failed` | silent: disk failed | no | the process starts again |
-//! | `Replaced` | silent: replaced | no | never: the member joins under a new id |
+//! | `Replaced` | silent: replaced (2) | no | never: the member joins under a new id |
 //! | `Differing` | silent: state differs | no | never: the member joins under a new id |
 //!
 //! (1) Before the first contact with a quorum it is "starting", and without a vote "not a voter".
+//!
+//! (2) A rolled-back member that may keep its id shows "starting", until it restarts to rebuild.
 //!
 //! Every phase above `Failed` also ends with a slow or failed disk, when the member is replaced, or
 //! when its state differs. `knowledge.rs` says what leasequeries get in each phase.

@@ -66,6 +66,8 @@ pub(crate) struct Context<RT: AsyncRuntime, S: StateMachineStore> {
     pub(crate) cluster_calls: Mutex<ClusterCalls>,
     pub(crate) slow_links: Mutex<SlowLinks>,
     pub(crate) meetings: Mutex<Option<Meetings>>,
+    /// Locked during a hand-over.
+    pub(crate) handing_over: tokio::sync::Mutex<()>,
     /// The last sign of life of another leader.
     pub(crate) heard: Mutex<Option<Heard<RT>>>,
 }

@@ -38,7 +38,7 @@ use parking_lot::RwLock;
 use replication_ledger::{Command, KeyRange, LeaseKey, LedgerView, MemberId, Outcome};
 use replication_member::{
     Action, BootTime, DiskFacts, Event, Facts, LogEvent, Member, Mode, Phase, PromiseLimit,
-    PromiseTime, Proposer, RaftFacts, Repair, Ticket, limits, plan_merges,
+    PromiseTime, Proposer, RaftFacts, Repair, ReplacedReason, Ticket, limits, plan_merges,
 };
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -288,7 +288,10 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
                 self.disk_worker().queue(move |log| mark.sync(log));
             }
             Action::StoreReplaced(reason) => {
-                tracing::error!(event = "member_replaced", ?reason);
+                match reason {
+                    ReplacedReason::RolledBack => tracing::error!(event = "disk_rolled_back"),
+                    _ => tracing::error!(event = "member_replaced", ?reason),
+                }
                 self.store(marks::REPLACED, &reason);
             }
             Action::StoreRepair(Some(repair)) => {

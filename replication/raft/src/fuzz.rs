@@ -15,6 +15,7 @@ use crate::peers::transport::tcp::{PREFIX_LEN, put_frame, take_frame};
 use crate::proposals::encoded_proposal::{check_received, decode_forwarded, encode_forwarded};
 use crate::recovery::hand_over::HandOverRequest;
 use crate::recovery::restore_notice::Notice;
+use crate::repair::inquiry::VoterState;
 use crate::repair::survey::Answer as RepairAnswer;
 use bytes::{Bytes, BytesMut};
 use openraft::TokioRuntime;
@@ -124,6 +125,7 @@ const MESSAGES: &[Recode] = &[
     |body| Notice::decode(body).map(|notice| notice.encode()),
     |body| decode_id_request(body).map(|(token, present)| encode_id_request(token, present)),
     |body| RepairAnswer::decode(body).map(|answer| answer.encode()),
+    |body| VoterState::decode(body).map(|state| state.encode()),
 ];
 
 /// Checks the body of a message. The first octet chooses its type. A message that was decoded and

@@ -144,6 +144,7 @@ fn bodies() -> Vec<(&'static str, Bytes)> {
         ("notice", codec::encode(notice)),
         ("id_request", encode_id_request(9, MemberId(1))),
         ("repair_answer", RepairAnswer::default().encode()),
+        ("rollback_answer", VoterState::default().encode()),
     ]
 }
 

@@ -80,7 +80,7 @@ pub use peers::transport;
 pub use proposals::gate::{OnGatedOutcome, OnOutcome};
 pub use recovery::hand_over::HandedOver;
 pub use recovery::restore::{Restoration, Restored, migrate, restore, restore_stores};
-pub use repair::plan::{KEPT_MARKS, mark_as_unproven};
+pub use repair::plan::{KEPT_MARKS, is_rebuild_due, mark_as_unproven};
 pub use repair::stores::{member_of_log, open_stores};
 pub use secrets::ClusterKey;
 

@@ -39,6 +39,8 @@ pub(crate) const NOTICE: &str = "restore-notice";
 pub(crate) const VOTERS: &str = "voters";
 /// The state of the repair of a damaged log: [`Repair`]. Empty once it is over.
 pub(crate) const REPAIR: &str = "repair";
+/// The permission to rebuild a rolled-back member: [`Rebuild`]. Empty once the rebuild has begun.
+pub(crate) const REBUILD: &str = "rebuild";
 /// A session that is higher than all that this member has used: [`session_ceiling`].
 pub(crate) const SESSION_CEILING: &str = "session-ceiling";
 
@@ -53,6 +55,15 @@ pub(crate) type FormerMembers = BTreeMap<u64, MemberAddress>;
 pub(crate) struct StoredClocks {
     pub(crate) authority: Option<StoredAuthority>,
     pub(crate) clock: StoredClock,
+}
+
+/// What a rolled-back member must remember when it discards its log and its ledger.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct Rebuild {
+    /// A session above all that were used under its id. Every voter has accepted it.
+    pub(crate) session: Session,
+    /// The version in which its journal is written.
+    pub(crate) version: u8,
 }
 
 /// The marks that a member reads when it starts.

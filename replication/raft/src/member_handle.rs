@@ -328,7 +328,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
     /// [`ReplicationError::AlreadyInitialized`] if this member belongs to a cluster already.
     pub async fn init(&self) -> Result<ClusterId, ReplicationError> {
         // Raft has stopped in these modes, so it cannot tell that it is initialized.
-        if let Mode::Silent(SilentReason::Replaced | SilentReason::StateDiffers) = self.mode()
+        if (self.is_replaced() || self.mode() == Mode::Silent(SilentReason::StateDiffers))
             && let Some(cluster) = self.cluster_id()
         {
             return Err(ReplicationError::AlreadyInitialized { cluster });
@@ -465,7 +465,8 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         }
     }
 
-    /// Waits until the process has to stop this member and start it again, as after a partner-down.
+    /// Waits until the process has to stop this member and start it again, as after a partner-down
+    /// or a rollback.
     pub async fn wants_restart(&self) {
         self.context.lifecycle.restart.notified().await;
     }

@@ -136,7 +136,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         match refusal {
             HandshakeRefusal::NotMember => self.replaced(ReplacedReason::Removed),
             HandshakeRefusal::Replaced => self.replaced(ReplacedReason::NewerEpoch),
-            HandshakeRefusal::OlderDisk => self.replaced(ReplacedReason::OlderDisk),
+            HandshakeRefusal::OlderDisk => self.refused_for_older_disk(),
             _ => tracing::trace!(event = "peer_report_refused", %refusal),
         }
     }
@@ -151,10 +151,13 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         if theirs.member != sender {
             return Err("the member ID in the status report does not match the sender".to_owned());
         }
-        // This error makes a removed member open a new connection. The answer to its hello then
-        // states that it was removed.
+        // These errors make the member open a new connection. The answer to its hello then states
+        // the reason.
         if self.identity.has_removed(theirs.member) {
             return Err(HandshakeRefusal::NotMember.to_string());
+        }
+        if self.identity.is_superseded(theirs.member, theirs.session) {
+            return Err(HandshakeRefusal::OlderDisk.to_string());
         }
         // The answer confirms the send time of the report that it answers.
         let report = Report { seen: Some(theirs.send_time), ..self.report(theirs.member) };

@@ -40,7 +40,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     }
 
     async fn serve_connection(self: Arc<Self>, mut connection: Connection) {
-        if self.is_out() {
+        if self.answers_nobody() {
             return;
         }
         // A member with the cluster's own authority closes the connection before its hello.
@@ -108,6 +108,11 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         RT::select2(Box::pin(serving), replaced).await;
     }
 
+    // [AV-R1] A rolled-back member still answers others that have lost data, which wait for it.
+    fn answers_nobody(&self) -> bool {
+        self.is_out() && !self.identity.guard.is_rolled_back()
+    }
+
     fn refused(&self, refusal: HandshakeRefusal, hello: Option<&Hello>) {
         metrics::peer_refused(refusal);
         let member = hello.map(|hello| hello.member.0);
@@ -140,7 +145,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     /// not answer any more.
     async fn next_frame(&self, connection: &mut Connection) -> Option<Frame> {
         let next = self.lifecycle.unless_stopped::<RT, _>(connection.incoming.recv()).await;
-        next.filter(|_| !self.is_out())
+        next.filter(|_| !self.answers_nobody())
     }
 
     /// As [`Context::next_frame`], on a lane with large messages. It warns of a slow link.
@@ -199,7 +204,9 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         let mut last_heartbeat: Option<RT::Instant> = None;
         while let Some(frame) = self.next_timed_frame(sender, &mut connection).await {
             // [AV-F2]
-            if self.identity.guard.is_unknown() && frame.kind != kind::REPAIR {
+            if self.identity.guard.is_unknown()
+                && !matches!(frame.kind, kind::REPAIR | kind::ROLLBACK)
+            {
                 continue;
             }
             if frame.kind == kind::FORWARD_ONE_WAY {
@@ -238,6 +245,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             }
             kind::REACH => self.answer_reach(sender, body).await,
             kind::REPAIR => self.answer_repair().await.map_err(text),
+            kind::ROLLBACK => self.answer_rollback(sender, body).map_err(text),
             kind::QUESTION => self.answer_question(body).await,
             kind::VOTE => {
                 let request = messages::decode_vote_request(body).map_err(text)?;

@@ -132,16 +132,20 @@ impl MemoryLogStore {
         }
     }
 
+    /// Returns a store with the durable contents of this one, like a snapshot of its disk.
+    pub fn copy(&self, on_sync_due: Option<OnSyncDue>) -> MemoryLogStore {
+        MemoryLogStore::with(self.inner.lock().durable.clone(), on_sync_due)
+    }
+
     /// Simulates a power failure and returns the store that a restart finds. This store then
     /// refuses all writes, and callbacks that wait are never called.
     pub fn crash(&self, on_sync_due: Option<OnSyncDue>) -> MemoryLogStore {
-        let contents = {
+        {
             let mut inner = self.inner.lock();
             inner.crashed = true;
             inner.waiting.clear();
-            inner.durable.clone()
-        };
-        MemoryLogStore::with(contents, on_sync_due)
+        }
+        self.copy(on_sync_due)
     }
 
     fn change(

@@ -681,11 +681,24 @@ pub const EVENTS: &[(&str, &str)] = &[
          from that backup.",
     ),
     (
+        "disk_rolled_back",
+        "This member's data directory is an old copy, for example from a virtual machine \
+         snapshot. The member has stopped serving clients, and will rebuild its database once all \
+         other voting members have responded.",
+    ),
+    (
+        "rollback_repair_started",
+        "The rolled-back database was moved to the directory named in the `set_aside` field, and \
+         the member is copying the current data from the cluster. Delete that directory when the \
+         member is serving again.",
+    ),
+    (
         "rebuild_waits",
-        "The member is recovering from damaged files, and will not serve clients until the \
-         members listed in this event respond. Start those members. If they are permanently lost \
-         and the rest of the cluster has a quorum, run `cluster rejoin`. If they are permanently \
-         lost and there is no quorum, run `cluster partner-down`.",
+        "The member is recovering from damaged or rolled-back files, and will not serve clients \
+         until the members listed in this event respond. Start those members, and make sure that \
+         they can reach each other. If they are permanently lost and the rest of the cluster has a \
+         quorum, run `cluster rejoin`. If they are permanently lost and there is no quorum, run \
+         `cluster partner-down`.",
     ),
     (
         "journal_lost",
@@ -695,10 +708,10 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "addresses_kept_back",
-        "Address allocation is suspended until any leases missing from the damaged log have \
-         expired. The `seconds` field shows how long this will take. Until then, this server will \
-         not assign addresses to new clients, and no server will reassign an address to a \
-         different client.",
+        "Address allocation is suspended until any leases missing from the damaged or rolled-back \
+         log have expired. The `seconds` field shows how long this will take. Until then, this \
+         server will not assign addresses to new clients, and no server will reassign an address \
+         to a different client.",
     ),
     (
         "leases_lost",
@@ -708,9 +721,9 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "majority_damaged",
-        "A majority of the members had damaged Raft logs, so the most recent leases and changes \
-         may be missing. Known leases are still renewed. New clients will not be served until the \
-         longest lease time has passed, or until you run `cluster resume`.",
+        "A majority of the members had damaged or rolled-back Raft logs, so the most recent leases \
+         and changes may be missing. Known leases are still renewed. New clients will not be \
+         served until the longest lease time has passed, or until you run `cluster resume`.",
     ),
     (
         "store_repaired",

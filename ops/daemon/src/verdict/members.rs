@@ -13,7 +13,12 @@ const SKEW_SECONDS_MAX: f64 = 5.0;
 
 const PARTNER_DOWN: &str = "Start or reconnect another member. If all other members are powered \
                             off, run `leasehold cluster partner-down`.";
-const REJOIN: &str = "Run `leasehold cluster rejoin` on the affected member.";
+/// [`silent`] fills in the placeholders.
+const REJOIN: &str = "Get a join token on {server}: run `leasehold cluster token`, or `leasehold \
+                      cluster replace {id}` if {server} has no quorum. Then run `leasehold cluster \
+                      rejoin --peer {peer}` on the affected member, and enter the token. If no \
+                      other server is left, stop all other members, and run `leasehold cluster \
+                      partner-down` on the affected member.";
 
 /// For each reason of silence: what it says about the server, and what to do.
 const SILENT: [(&str, &str, &str); 8] = [
@@ -179,7 +184,12 @@ fn silent(member: &Member, evidence: &Evidence) -> ServiceProblem {
         known.unwrap_or(&("", "is not serving clients", "Check the member's log."));
     let severity = if evidence.serving().is_empty() { Critical } else { Warning };
     let title = format!("{} {state}", member.name);
-    let found = problem(ProblemKind::Silent, severity, title, stand_ins(evidence), *advice);
+    let other = evidence.servers().filter(|other| other.id != member.id).max_by_key(|s| s.contact);
+    let (server, peer) =
+        other.map_or(("another server", "HOST:PORT"), |other| (&other.name, &other.address));
+    let advice = advice.replace("{id}", &member.id.to_string());
+    let advice = advice.replace("{peer}", peer).replace("{server}", server);
+    let found = problem(ProblemKind::Silent, severity, title, stand_ins(evidence), advice);
     ServiceProblem { reason, ..found }
 }
 

@@ -56,7 +56,7 @@ pub(crate) enum Command {
     /// Add this member to an existing cluster. Reads the join token from standard input
     Join(JoinArguments),
     /// Rejoin the cluster under a new member ID. Use this command if this member has been replaced
-    /// or removed, or if its data directory has been reverted to an older copy. Reads the join
+    /// or removed, or if it cannot recover from a rollback of its data directory. Reads the join
     /// token from standard input
     Rejoin(RejoinArguments),
     /// Print a secret that lets a witness join the cluster automatically. The secret is valid only
@@ -394,8 +394,8 @@ fn show(cluster: &Cluster, format: OutputFormat) -> Result<()> {
         }
         if let Some(until) = cluster.keeps_back_until.map(backup::date) {
             println!(
-                "repair     lease records were lost because a file was damaged; the affected \
-                 addresses cannot be reassigned until {until}"
+                "repair     lease records may have been lost through damage or a rollback; the \
+                 affected addresses cannot be reassigned until {until}"
             );
         }
         if cluster.conflicts > 0 {

@@ -31,13 +31,15 @@ use crate::proposals::sending::Sending;
 use crate::published::{Publication, Published};
 use crate::recovery::new_epoch;
 use crate::repair::guard::Completeness;
+use crate::repair::rollback;
 use crate::ticks::Ticks;
 use crate::{DiskLedger, ProductionMember};
 use openraft::{AsyncRuntime, Instant, Raft};
 use parking_lot::{Mutex, RwLock};
 use replication_ledger::{LedgerView, MemberId, Role, merged_sequence};
 use replication_member::{
-    DiskFacts, Facts, Journal, JournalGate, Marks, Member, PromiseTime, RaftFacts, Repair, Start,
+    DiskFacts, Facts, Journal, JournalGate, Marks, Member, PromiseTime, RaftFacts, Repair,
+    ReplacedReason, Start,
 };
 use std::collections::VecDeque;
 use std::net::Ipv4Addr;
@@ -116,8 +118,9 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         let own =
             MemberAddress { address, name: options.name, witness: options.role == Role::Witness };
         let peers = Peers::new(transport, Arc::clone(&identity) as Arc<dyn Introduce>);
-        // A partner-down that was asserted before the restart changes the log and the ledger. So
-        // this step comes before anything else reads them.
+        // A rebuild or a partner-down that was decided before the restart changes the log and the
+        // ledger. So these steps come before anything else reads them.
+        rollback::begin_rebuild(&*log, &*ledger).await?;
         let voters: Option<Voters> = marks::read(&*log, marks::VOTERS)?;
         if voters.as_ref().is_some_and(Voters::is_empty) {
             new_epoch::assert_if_unproven(&*log, &identity, &*entropy).await?;
@@ -126,7 +129,9 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         identity.start_in(ledger.view().globals().version);
         let found = StoredMarks::read(&*log)?;
         identity.set_session(found.session);
-        if found.repair.is_some_and(Repair::is_unproven) {
+        if found.replaced == Some(ReplacedReason::RolledBack) {
+            identity.guard.set(Completeness::RolledBack);
+        } else if found.repair.is_some_and(Repair::is_unproven) {
             identity.guard.set(Completeness::Unknown);
         }
         let member = Member::start(Start {
@@ -271,6 +276,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
             cluster_calls,
             slow_links: Mutex::default(),
             meetings: Mutex::default(),
+            handing_over: tokio::sync::Mutex::default(),
             heard: Mutex::default(),
         });
         drop(RT::spawn(Arc::clone(&context).serve(listener)));

@@ -53,6 +53,8 @@ pub(crate) struct Identity {
     /// A member that the ledger knows leads, and this one is in contact with it.
     hears_leader: AtomicBool,
     settled: RwLock<Option<Settled>>,
+    /// The sessions that rolled-back members have claimed. The ledger has them after their return.
+    claimed: RwLock<BTreeMap<MemberId, Session>>,
 }
 
 /// The least that the disk of another member must contain.
@@ -63,6 +65,8 @@ struct KnownMember {
     session: Session,
     /// Up to this index, its log was once known to be durable.
     durable_index: u64,
+    /// The end of its log in its newest report.
+    last_index: Option<u64>,
     /// The key that it must show.
     key: Option<Fingerprint>,
 }
@@ -118,6 +122,7 @@ impl Identity {
             others,
             hears_leader,
             settled,
+            claimed: RwLock::default(),
         })
     }
 
@@ -190,7 +195,8 @@ impl Identity {
             // A removed voter is needed until the voters have changed without it.
             let is_removed = member.removed && !raft.members.contains(id);
             let (role, session, key) = (member.role, member.session, member.key);
-            (*id, KnownMember { is_removed, role, session, durable_index, key })
+            let last_index = peers.state(*id).map(|state| state.report.last_index);
+            (*id, KnownMember { is_removed, role, session, durable_index, last_index, key })
         });
         let others: BTreeMap<MemberId, KnownMember> = others.collect();
         let is_due = self
@@ -240,10 +246,30 @@ impl Identity {
     // [AV-R1] This is checked before any vote or entry. Otherwise the member could vote twice in a
     // term, or confirm entries that it has lost.
     fn has_older_disk(&self, theirs: &Hello) -> bool {
+        if self.is_superseded(theirs.member, theirs.session) {
+            return true;
+        }
         let settled = self.settled.read();
         let known = settled.as_ref().and_then(|settled| settled.judged.get(&theirs.member));
         let Some(known) = known else { return false };
-        known.session > theirs.session || known.durable_index > theirs.durable_index
+        // [AV-F4] After a lossy recovery, its log may rightly be shorter than it once was.
+        let reported = self.others.read().get(&theirs.member).and_then(|newest| newest.last_index);
+        let durable_index = known.durable_index.min(reported.unwrap_or(u64::MAX));
+        known.session > theirs.session || durable_index > theirs.durable_index
+    }
+
+    /// Notes the session that a rolled-back member claims, if any. Returns its highest earlier claim.
+    pub(crate) fn accept_claim(&self, member: MemberId, session: Option<Session>) -> Session {
+        let mut claimed = self.claimed.write();
+        let highest = claimed.entry(member).or_default();
+        std::mem::replace(highest, session.unwrap_or_default().max(*highest))
+    }
+
+    /// True if another copy of this member has claimed a higher session.
+    // [AV-R1] This counts at once. Two processes with one id would vote twice, and the authority of
+    // the older one would be renewed.
+    pub(crate) fn is_superseded(&self, member: MemberId, session: Session) -> bool {
+        self.claimed.read().get(&member).is_some_and(|claimed| *claimed > session)
     }
 
     /// True if the other side has proved with its key that it is this member.
@@ -333,7 +359,10 @@ impl Introduce for Identity {
             member: self.me,
             target,
             role: self.role,
-            session: Session(self.session.load(Ordering::Acquire)),
+            session: match self.guard.is_rolled_back() {
+                true => Hello::ROLLED_BACK,
+                false => Session(self.session.load(Ordering::Acquire)),
+            },
             // [AV-F2] A member that knows of its loss limits itself, and must not be refused for it.
             durable_index: if self.guard.is_whole() {
                 self.durable_index()
@@ -522,6 +551,19 @@ mod tests {
         learn(&identity, &globals, &raft);
         assert_eq!(judge(4, 950), Err(HandshakeRefusal::NotMember));
     }
+
+    // proves [AV-R1]
+    #[tokio::test]
+    async fn a_claimed_session_shuts_out_older_processes_at_once() {
+        let log = Arc::new(MemoryLogStore::synchronous());
+        let identity = identity(&log, 1).await.expect("loads");
+        identity.adopt(lineage(7, 0), Origin::Founded).await.expect("stores");
+        let claim = |session| identity.accept_claim(MemberId(2), Some(Session(session)));
+        assert_eq!([claim(1_028), claim(1_000), claim(1_028)], [0, 1_028, 1_028].map(Session));
+        let judge = |session| identity.judge(&hello_of(session, 900), None);
+        assert_eq!([judge(5), judge(1_028)], [Err(HandshakeRefusal::OlderDisk), Ok(())]);
+    }
+
     #[tokio::test]
     async fn only_keys_of_present_servers_can_say_that_the_cluster_was_restored() {
         let log = Arc::new(MemoryLogStore::synchronous());

@@ -73,6 +73,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         address: &str,
         token: JoinToken,
     ) -> Result<HandedOver, ReplicationError> {
+        let _handing_over = self.handing_over.lock().await;
         let lineage = self.identity.lineage().ok_or(ReplicationError::NotInitialized)?;
         let unreachable =
             |source| ReplicationError::Unreachable { address: address.to_owned(), source };

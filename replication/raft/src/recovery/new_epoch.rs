@@ -43,6 +43,7 @@ use crate::peers::report_bytes::encode_report;
 use crate::peers::rpc::{Introduce, LaneClient};
 use crate::peers::transport::{Expected, Lane, Lineage, kind};
 use crate::proposals::journal::read_journal;
+use crate::repair::rollback::was_rolled_back;
 use bytes::Bytes;
 use openraft::AsyncRuntime;
 use openraft::vote::RaftLeaderId;
@@ -336,10 +337,11 @@ fn make_plan<S: StateMachineStore>(
         intent.lossy,
     );
     let mut plan = planned.map_err(|refusal| ReplicationError::Refused { refusal })?;
-    if applied > intent.committed_index || is_unproven(log)? {
+    let version = ledger.view().globals().version;
+    if applied > intent.committed_index || is_unproven(log)? || was_rolled_back(log, version)? {
         // An earlier attempt has applied the end of the log and ended before its plan was stored.
         // The changes by that end are not known any more, so everything is set aside. [AV-F4] The
-        // same holds if that end was lost.
+        // same holds if that end was lost, by damage or by a rollback.
         let view = ledger.view();
         let owned = view.globals().ownership.iter();
         let owned = owned.filter(|(_, ownership)| *ownership == Ownership::Owned(me));

@@ -5,7 +5,7 @@ use crate::consensus::log_adapter::COMMITTED;
 use crate::consensus::types::Vote;
 use crate::error::ReplicationError;
 use crate::marks::{
-    self, CLOCKS, FORMER, HAND_OVER, INTENT, NOTICE, PLAN, REPAIR, REPLACED, SESSION,
+    self, CLOCKS, FORMER, HAND_OVER, INTENT, NOTICE, PLAN, REBUILD, REPAIR, REPLACED, SESSION,
     SESSION_CEILING, StoredClocks, VOTERS, Voters,
 };
 use crate::peers::identity::{CLUSTER_KEY, LINEAGE, MEMBER, Origin, encode_lineage, read_lineage};
@@ -28,8 +28,17 @@ pub const KEPT_MARKS: &[&str] = &[
     INTENT,
     HAND_OVER,
     REPAIR,
+    REBUILD,
     SESSION_CEILING,
 ];
+
+/// True if the log and the ledger of a rolled-back member must be discarded before it starts. A
+/// rejoin or a partner-down that an operator has begun takes precedence, and needs them.
+// [AV-R1]
+pub fn is_rebuild_due(marks: &Marks) -> bool {
+    let has = |key| marks.get(key).is_some_and(|value| !value.is_empty());
+    has(REBUILD) && has(REPLACED) && !has(HAND_OVER) && !has(INTENT)
+}
 
 /// Returns the vote of a member that may have voted in this term, and has forgotten for whom. It
 /// refuses every candidate of the term, and accepts its leader.

@@ -17,7 +17,7 @@ use super::plan::vote_for_nobody;
 use super::survey::{Answer, Known, Survey};
 use crate::consensus::plausible::check_term;
 use crate::consensus::state_machine::StateMachineStore;
-use crate::consensus::types::{MemberAddress, Types, Vote};
+use crate::consensus::types::{MemberAddress, Membership, Types, Vote};
 use crate::consensus::{codec, messages};
 use crate::context::{Context, stopped};
 use crate::error::{ReplicationError, TransportError};
@@ -35,9 +35,9 @@ use replication_member::Event;
 use std::sync::Arc;
 
 /// Interval at which the log names the voters that have not answered, in milliseconds.
-const WARNING_MILLIS: i64 = 30_000;
+pub(super) const WARNING_MILLIS: i64 = 30_000;
 /// Time until the first such warning, in milliseconds. The voters may be starting, too.
-const FIRST_WARNING_MILLIS: i64 = 5_000;
+pub(super) const FIRST_WARNING_MILLIS: i64 = 5_000;
 
 fn term_and_last_entry<RT: AsyncRuntime>(response: &VoteResponse<Types<RT>>) -> Answer {
     Answer { term: response.vote.leader_id.term(), last: response.last_log_id, ..Answer::default() }
@@ -45,13 +45,16 @@ fn term_and_last_entry<RT: AsyncRuntime>(response: &VoteResponse<Types<RT>>) -> 
 
 impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     /// Task: completes the log if it was replaced. From then on it keeps the list of voters that the
-    /// next repair needs.
+    /// next repair needs, until Raft stops. If a rollback has stopped it, it recovers from that.
     pub(crate) async fn rebuild_log(self: Arc<Self>, voters: Option<Voters>) {
-        if !self.identity.guard.is_whole() {
+        if self.identity.guard.get() == Completeness::Unknown {
             self.catch_up(voters.clone().unwrap_or_default()).await;
         }
         if self.identity.guard.is_whole() {
             self.keep_voters(voters).await;
+        }
+        if self.identity.guard.is_rolled_back() {
+            self.recover_from_rollback().await;
         }
     }
 
@@ -121,8 +124,15 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     /// Answers another member whose log was replaced.
     pub(crate) async fn answer_repair(&self) -> Result<Bytes, ReplicationError> {
         // It is read first: a member that has returned since has all that the rest names.
+        let applied = self.applied_state()?;
+        let own = self.own_state().await.filter(|_| !self.identity.guard.is_rolled_back());
+        let Answer { term, last, .. } = own.ok_or_else(|| stopped("Raft has ended"))?;
+        Ok(Answer { term, last, ..applied }.encode())
+    }
+
+    /// Returns the part of an answer that does not come from openraft.
+    pub(super) fn applied_state(&self) -> Result<Answer, ReplicationError> {
         let is_damaged = self.published().member.is_unproven();
-        let own = self.own_state().await.ok_or_else(|| stopped("Raft has ended"))?;
         let applied = codec::decode_mark(self.ledger.mark())?.last_membership;
         let membership = applied.log_id().map(|_| applied.membership().clone());
         let view = self.ledger.view();
@@ -130,7 +140,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         let removed = globals.members.iter().filter(|(_, member)| member.removed);
         let removed = removed.map(|(id, _)| id.0).filter(|id| applied.get_node(id).is_none());
         let (version, removed) = (globals.version.0, removed.collect());
-        Ok(Answer { is_damaged, version, membership, removed, ..own }.encode())
+        Ok(Answer { is_damaged, version, membership, removed, ..Answer::default() })
     }
 
     /// Returns a pre-vote that cannot be granted. It changes nothing.
@@ -159,13 +169,16 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         answer.is_ok_and(|answer| answer.vote_granted)
     }
 
+    pub(super) fn other_voters(&self, membership: &Membership) -> Voters {
+        let others = membership.voter_ids().filter(|id| *id != self.me().0);
+        others.filter_map(|id| Some((id, membership.get_node(&id)?.clone()))).collect()
+    }
+
     async fn keep_voters(&self, mut stored: Option<Voters>) {
         let (metrics, mut changes) = (self.raft.server_metrics(), self.leadership.clone());
         loop {
             let membership = Arc::clone(&metrics.borrow_watched().membership_config);
-            let others = membership.voter_ids().filter(|id| *id != self.me().0);
-            let others = others.filter_map(|id| Some((id, membership.get_node(&id)?.clone())));
-            let voters = membership.log_id().map(|_| others.collect::<Voters>());
+            let voters = membership.log_id().map(|_| self.other_voters(membership.membership()));
             if let Some(voters) = voters.filter(|voters| stored.as_ref() != Some(voters)) {
                 let (disk, bytes) = (&self.journal.disk, marks::encode(&voters));
                 disk.queue(move |log| log.put_mark(VOTERS, bytes, Some(Box::new(|_| ()))));

@@ -20,7 +20,11 @@ pub fn open_stores(
     aside_name: &str,
 ) -> Result<(RocksLogStore, DiskLedger), ReplicationError> {
     let repairer = Repairer { data_dir, aside_name };
-    repairer.repair(ExaminedLog::of(data_dir)?, ExaminedLedger::of(data_dir)?)?;
+    if storage::kept_marks(data_dir).is_some_and(|marks| plan::is_rebuild_due(&marks)) {
+        repairer.discard(ExaminedLog::of(data_dir)?)?;
+    } else {
+        repairer.repair(ExaminedLog::of(data_dir)?, ExaminedLedger::of(data_dir)?)?;
+    }
     let ledger = match DiskLedger::open(data_dir) {
         Err(error) if is_of_ledger(&error) && error.damage().is_some() => {
             let ledger = ExaminedLedger { image: None, damage: error.damage() };
@@ -53,6 +57,24 @@ struct Repairer<'a> {
 }
 
 impl Repairer<'_> {
+    /// Sets the entries and the ledger of a rolled-back member aside. Its journal and marks stay.
+    fn discard(&self, log: ExaminedLog) -> Result<(), ReplicationError> {
+        let mut salvage = log.salvage(None)?;
+        let marks = salvage.marks.as_mut().ok_or_else(|| ReplicationError::BeyondRepair {
+            database: "log",
+            cause: "the member's identity cannot be read".to_owned(),
+        })?;
+        // [AV-F3] The stamp was rolled back too, so it cannot tell whether a journal is lost.
+        plan::mark_as_unproven(marks, true)?;
+        salvage.entries.clear();
+        salvage.vote = Some(plan::vote_from(salvage.vote, 0)?);
+        let aside = Aside::new(self.data_dir, self.aside_name)?;
+        let set_aside = aside.path().display().to_string();
+        tracing::warn!(event = "rollback_repair_started", set_aside);
+        salvage.replace_log(self.data_dir, &aside)?;
+        Ok(ExaminedLedger::set_aside(self.data_dir, &aside)?)
+    }
+
     fn repair(&self, log: ExaminedLog, ledger: ExaminedLedger) -> Result<(), ReplicationError> {
         let is_behind = log.purged_index() > ledger.image.as_ref().map(|(index, _)| *index);
         let behind = || {

@@ -6,6 +6,7 @@ use crate::error::Malformed;
 use crate::marks::Voters;
 use bytes::Bytes;
 use replication_ledger::{Command, Version};
+use std::borrow::Borrow;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What one member knows. Members of releases before 0.3.0 name only the term and the last entry.
@@ -88,12 +89,7 @@ impl Survey {
         answers: &BTreeMap<u64, Answer>,
         version: Version,
     ) -> Result<Known, Vec<u64>> {
-        answers.values().for_each(|answer| self.learn(answer));
-        let silent = self.voters.keys().filter(|id| !answers.contains_key(id));
-        let silent: Vec<u64> = silent.copied().collect();
-        if !silent.is_empty() {
-            return Err(silent);
-        }
+        self.require_all(answers)?;
         let damaged = answers.iter().filter(|(_, answer)| answer.is_damaged);
         let damaged: Vec<u64> = damaged.map(|(id, _)| *id).collect();
         let is_lossy = self.may_have_lost_promises(&damaged);
@@ -104,6 +100,20 @@ impl Survey {
         let term = answers.values().map(|answer| answer.term).max().unwrap_or(0);
         let last = answers.values().map(|answer| answer.last).max().flatten();
         Ok(Known { term, last, is_lossy })
+    }
+
+    /// Updates the list of voters from the answers.
+    ///
+    /// # Errors
+    /// The voters that have not answered.
+    pub(super) fn require_all(
+        &mut self,
+        answers: &BTreeMap<u64, impl Borrow<Answer>>,
+    ) -> Result<(), Vec<u64>> {
+        answers.values().for_each(|answer| self.learn(answer.borrow()));
+        let silent = self.voters.keys().filter(|id| !answers.contains_key(id));
+        let silent: Vec<u64> = silent.copied().collect();
+        if silent.is_empty() { Ok(()) } else { Err(silent) }
     }
 
     /// A removal is final, so the answer of a member that lags behind cannot undo it.

@@ -10,6 +10,7 @@ mod merges;
 mod openraft_simulation;
 mod questions;
 mod reach;
+mod rollback;
 mod simulation;
 mod startup;
 #[path = "../support/mod.rs"]

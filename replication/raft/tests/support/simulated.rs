@@ -9,13 +9,14 @@ use openraft::AsyncRuntime;
 use replication_ledger::Role;
 use replication_raft::transport::memory::{MemoryNetwork, MemoryTransport};
 use replication_raft::{
-    Clock, Entropy, KEPT_MARKS, MemberHandle, MemberResources, MemoryLedger, mark_as_unproven,
+    Clock, Entropy, KEPT_MARKS, MemberHandle, MemberOptions, MemberResources, MemoryLedger,
+    is_rebuild_due, mark_as_unproven,
 };
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
-use storage::LogStore;
 use storage::memory::{MemoryLogStore, OnSyncDue};
+use storage::{LogStore, Marks};
 use tokio::sync::Notify;
 
 pub type SimMember = MemberHandle<SimRuntime, MemoryLedger>;
@@ -64,6 +65,7 @@ impl Draws {
 /// A machine: the parts that survive a power failure, and the member that runs on it.
 pub struct Machine {
     pub id: u64,
+    pub place: Place,
     pub role: Role,
     pub network: Arc<MemoryNetwork>,
     pub entropy: Arc<Counter>,
@@ -74,6 +76,48 @@ pub struct Machine {
 
 pub fn address(id: u64) -> String {
     format!("member-{id}")
+}
+
+/// The position of a machine in the network. A clone has another one than its original.
+#[derive(Clone)]
+pub struct Place {
+    /// The name by which cuts and firewalls know the machine.
+    pub host: String,
+    /// The address on which it listens. Of two machines, the one that started last gets the calls.
+    pub listen: String,
+}
+
+impl Place {
+    pub fn of(id: u64) -> Place {
+        Place { host: address(id), listen: address(id) }
+    }
+
+    /// Returns the place of a clone of the machine that is here.
+    pub fn of_clone(&self, takes_over_address: bool) -> Place {
+        let host = format!("clone-of-{}", self.host);
+        Place { listen: if takes_over_address { &self.listen } else { &host }.clone(), host }
+    }
+
+    pub fn options(&self, id: u64, role: Role) -> MemberOptions {
+        MemberOptions { advertise: address(id), ..options(id, role, &self.listen) }
+    }
+}
+
+/// A snapshot of a machine's disk.
+pub struct DiskImage {
+    pub log: MemoryLogStore,
+    pub ledger: MemoryLedger,
+}
+
+impl DiskImage {
+    pub fn of(log: &MemoryLogStore, ledger: &MemoryLedger) -> DiskImage {
+        DiskImage { log: log.copy(None), ledger: ledger.crash().expect("the image is readable") }
+    }
+}
+
+/// True once after a member has asked its process for a restart.
+pub async fn wants_restart(member: &SimMember) -> bool {
+    SimRuntime::timeout(Duration::from_micros(1), member.wants_restart()).await.is_ok()
 }
 
 /// Creates a disk that syncs all waiting writes together, in 1 ms.
@@ -105,8 +149,39 @@ impl Machine {
         let log = spinning(MemoryLogStore::manual);
         let ledger = MemoryLedger::default();
         let (network, entropy) = (Arc::clone(network), Arc::clone(entropy));
-        let member = start(id, role, &network, &entropy, &log, &ledger).await;
-        Machine { id, role, network, entropy, log, ledger, member }
+        let place = Place::of(id);
+        let member = start((id, role, &place), &network, &entropy, &log, &ledger).await;
+        Machine { id, place, role, network, entropy, log, ledger, member }
+    }
+
+    pub fn image(&self) -> DiskImage {
+        DiskImage::of(&self.log, &self.ledger)
+    }
+
+    /// Starts a machine with this member's id from a snapshot.
+    pub async fn start_copy(&self, image: &DiskImage, place: Place) -> Machine {
+        let log = spinning(|on_sync_due| image.log.copy(Some(on_sync_due)));
+        let ledger = image.ledger.crash().expect("the image is readable");
+        let (id, role) = (self.id, self.role);
+        let (network, entropy) = (Arc::clone(&self.network), Arc::clone(&self.entropy));
+        let member = start((id, role, &place), &network, &entropy, &log, &ledger).await;
+        Machine { id, place, role, network, entropy, log, ledger, member }
+    }
+
+    /// Reverts the machine to a snapshot, and starts it.
+    pub async fn revert(&mut self, image: &DiskImage) {
+        drop(self.member.abandon().await);
+        *self = self.start_copy(image, self.place.clone()).await;
+    }
+
+    async fn start(&mut self) {
+        if must_rebuild(&self.log) {
+            let log = spinning(MemoryLogStore::manual);
+            keep_journal(&self.log, &log);
+            (self.log, self.ledger) = (log, MemoryLedger::default());
+        }
+        let member = (self.id, self.role, &self.place);
+        self.member = start(member, &self.network, &self.entropy, &self.log, &self.ledger).await;
     }
 
     /// Simulates a power failure and a restart: writes that were not synced are lost.
@@ -116,8 +191,7 @@ impl Machine {
         self.ledger = self.ledger.crash().expect("the image is readable");
         // openraft may report that its disk failed. That is expected after a power failure.
         drop(self.member.abandon().await);
-        self.member =
-            start(self.id, self.role, &self.network, &self.entropy, &self.log, &self.ledger).await;
+        self.start().await;
     }
 
     /// Restarts the member with an empty disk, as after a reinstallation.
@@ -132,16 +206,37 @@ impl Machine {
         keep_marks(&self.log, &log);
         drop(self.member.abandon().await);
         (self.log, self.ledger) = (log, MemoryLedger::default());
-        self.member =
-            start(self.id, self.role, &self.network, &self.entropy, &self.log, &self.ledger).await;
+        self.start().await;
     }
 }
 
 /// Writes the marks that survive the loss of a log into an empty one.
 pub fn keep_marks(damaged: &MemoryLogStore, new: &MemoryLogStore) {
-    let kept = |key: &&str| Some(((*key).to_owned(), damaged.mark(key).expect("read")?));
-    let mut marks = KEPT_MARKS.iter().filter_map(kept).collect();
-    mark_as_unproven(&mut marks, damaged.journal_bounds().first.is_some()).expect("marked");
+    let lacks_journal = damaged.journal_bounds().first.is_some();
+    write_as_unproven(read_marks(damaged, KEPT_MARKS), lacks_journal, new);
+}
+
+/// True if the stores of a rolled-back member must be replaced before it starts.
+pub fn must_rebuild(log: &MemoryLogStore) -> bool {
+    is_rebuild_due(&read_marks(log, KEPT_MARKS))
+}
+
+/// Writes the journal and the marks of a rolled-back log into an empty one.
+pub fn keep_journal(old: &MemoryLogStore, new: &MemoryLogStore) {
+    let records = old.read_journal(0, usize::MAX).expect("read").into_iter();
+    // A store takes no list with gaps. The numbers inside the records stay as they are.
+    let records = (1..).zip(records).map(|(number, (_, record))| (number, record));
+    new.replace_journal(records.collect(), Box::new(drop)).expect("written");
+    write_as_unproven(read_marks(old, &[KEPT_MARKS, &["session", "clocks"]].concat()), true, new);
+}
+
+fn read_marks(log: &MemoryLogStore, keys: &[&str]) -> Marks {
+    let read = |key: &&str| Some(((*key).to_owned(), log.mark(key).expect("read")?));
+    keys.iter().filter_map(read).collect()
+}
+
+fn write_as_unproven(mut marks: Marks, lacks_journal: bool, new: &MemoryLogStore) {
+    mark_as_unproven(&mut marks, lacks_journal).expect("marked");
     for (key, value) in marks {
         new.put_mark(&key, value, None).expect("written");
     }
@@ -149,8 +244,7 @@ pub fn keep_marks(damaged: &MemoryLogStore, new: &MemoryLogStore) {
 }
 
 async fn start(
-    id: u64,
-    role: Role,
+    (id, role, place): (u64, Role, &Place),
     network: &Arc<MemoryNetwork>,
     entropy: &Arc<Counter>,
     log: &Arc<MemoryLogStore>,
@@ -159,12 +253,12 @@ async fn start(
     let resources = MemberResources {
         log: Arc::clone(log) as Arc<dyn LogStore>,
         ledger: Arc::new(ledger.clone()),
-        transport: Arc::new(MemoryTransport::<SimRuntime>::new(Arc::clone(network), &address(id))),
+        transport: Arc::new(MemoryTransport::<SimRuntime>::new(Arc::clone(network), &place.host)),
         clock: Arc::new(SimClock { skew_millis: id * 300 }),
         entropy: Arc::clone(entropy) as Arc<dyn Entropy>,
         has_threads: false,
     };
-    MemberHandle::start(options(id, role, &address(id)), resources).await.expect("starts")
+    MemberHandle::start(place.options(id, role), resources).await.expect("starts")
 }
 
 /// Starts one cluster with members of these roles. The first two must be servers, and own addresses

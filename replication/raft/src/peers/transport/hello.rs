@@ -46,6 +46,9 @@ impl Hello {
     /// The durable index of a sender whose log was replaced, and may lack entries.
     pub(crate) const REPAIRING: u64 = u64::MAX;
 
+    /// The session of a sender that knows that its disk was rolled back.
+    pub(crate) const ROLLED_BACK: Session = Session(u64::MAX);
+
     pub(crate) fn is_repairing(&self) -> bool {
         self.durable_index == Hello::REPAIRING
     }

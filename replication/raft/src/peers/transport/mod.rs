@@ -89,6 +89,8 @@ pub mod kind {
     pub const FREE_ID: u8 = 44;
     /// The question of a member with a repaired log: what the receiver's log has.
     pub const REPAIR: u8 = 45;
+    /// The question of a rolled-back member: whether it may rebuild under its id. Since format 9.
+    pub const ROLLBACK: u8 = 47;
     /// A question that the receiver answers from its own memory.
     pub const QUESTION: u8 = 38;
     /// A message between members with `[bootstrap]`, of which at least one has no cluster.
