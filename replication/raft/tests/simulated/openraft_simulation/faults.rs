@@ -3,9 +3,10 @@
 use super::network::VARIANTS_LEN;
 use super::world::{AHEAD_MILLIS_MAX, Clocks, World};
 use crate::support::runtime::SimRuntime;
-use crate::support::simulated::{SimMember, address};
+use crate::support::simulated::SimMember;
 use openraft::AsyncRuntime;
 use replication_ledger::{Command, LedgerView, MemberId, Outcome};
+use replication_raft::transport::memory::Firewall;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -17,7 +18,7 @@ impl World {
         let one = self.draws.below(len) as usize;
         let other = (one + 1 + self.draws.below(len - 1) as usize) % self.machines.len();
         let (id, other_id) = (self.machines[one].id, self.machines[other].id);
-        match self.draws.below(24) {
+        match self.draws.below(28) {
             0 => self.lose_power(one).await,
             1 => {
                 for position in 0..self.machines.len() {
@@ -74,9 +75,15 @@ impl World {
             }
             19 => self.back_up(one),
             20 => self.damage(one).await,
+            21 => {
+                self.oracle.note(|| format!("{id} is cut off before it boots"));
+                self.cut_off(one);
+                self.lose_power(one).await;
+            }
+            22 | 23 => self.set_up_firewall(one, other),
             _ => {
                 self.oracle.note(|| "cuts are healed".to_owned());
-                self.around.network.heal_all();
+                self.heal();
             }
         }
         let millis = match self.draws.below(12) {
@@ -138,10 +145,26 @@ impl World {
             }
             let (bad, good) = (self.draws.below(2_500), self.draws.below(2_000));
             self.live(bad).await;
-            self.around.network.heal(&address(from), &address(to));
-            self.around.network.heal(&address(to), &address(from));
+            self.around.network.heal(self.host(one), self.host(other));
+            self.around.network.heal(self.host(other), self.host(one));
             self.live(good).await;
         }
+    }
+
+    /// Blocks the connections that one machine opens to another, or those to one peer port.
+    fn set_up_firewall(&mut self, one: usize, other: usize) {
+        let kinds =
+            [Firewall::DropsAll, Firewall::DropsAll, Firewall::DropsNew, Firewall::RefusesNew];
+        let (firewall, blocks_all) =
+            (kinds[self.draws.below(4) as usize], self.draws.below(2) == 0);
+        for from in
+            (0..self.machines.len()).filter(|from| *from == one || blocks_all && *from != other)
+        {
+            let (from, to) = (self.host(from), self.host(other));
+            self.oracle.note(|| format!("a firewall between {from} and {to}: {firewall:?}"));
+            self.around.network.block(from, to, firewall);
+        }
+        self.has_firewall = true;
     }
 
     fn set_clock(&mut self, position: usize) {

@@ -4,7 +4,9 @@
 use super::oracle::{BEGUN_AT_MILLIS, true_millis};
 use crate::support::options;
 use crate::support::runtime::{SimRuntime, elapsed};
-use crate::support::simulated::{Counter, SimMember, address, keep_marks};
+use crate::support::simulated::{
+    Counter, DiskImage, Place, SimMember, address, keep_journal, keep_marks, must_rebuild,
+};
 use openraft::AsyncRuntime;
 use replication_ledger::{Role, Timestamp};
 use replication_raft::transport::memory::{MemoryNetwork, MemoryTransport};
@@ -58,6 +60,7 @@ impl Clock for BootClock {
 pub(crate) struct Machine {
     pub(crate) id: u64,
     pub(crate) role: Role,
+    pub(crate) place: Place,
     pub(crate) member: SimMember,
     /// True while the process runs.
     pub(crate) up: bool,
@@ -65,6 +68,8 @@ pub(crate) struct Machine {
     pub(crate) disk_refuses: bool,
     /// Counts the starts of the process.
     pub(crate) start: u64,
+    /// The time at which its present return was first seen, while it could serve without a quorum.
+    pub(crate) returning_since: Option<u64>,
     boot: u64,
     began_nanos: u64,
     around: Surroundings,
@@ -104,7 +109,7 @@ impl Machine {
         around: &Surroundings,
     ) -> Machine {
         let stores = (MemoryLogStore::synchronous(), MemoryLedger::default());
-        Machine::with_stores(id, role, ahead_millis, around, stores).await
+        Machine::with_stores((id, role, Place::of(id)), ahead_millis, around, stores).await
     }
 
     /// Starts the only server of a cluster that is restored from this backup.
@@ -131,12 +136,24 @@ impl Machine {
             cluster_key: ClusterKey::draw(&*around.entropy).expect("counts"),
         };
         restore_stores(&ledger, &log, cluster, &restoration).expect("restores");
-        Machine::with_stores(id, Role::Server, 0, around, (log, ledger)).await
+        Machine::with_stores((id, Role::Server, Place::of(id)), 0, around, (log, ledger)).await
+    }
+
+    pub(crate) fn image(&self) -> DiskImage {
+        DiskImage::of(&self.log, &self.ledger)
+    }
+
+    /// Boots a machine with this member's id and wall clock from a snapshot.
+    pub(crate) async fn boot_copy(&self, image: DiskImage, place: Place) -> Machine {
+        let ahead_millis = self.ahead_millis.load(Ordering::Relaxed);
+        let (member, stores) = ((self.id, self.role, place), (image.log, image.ledger));
+        let copy = Machine::with_stores(member, ahead_millis, &self.around, stores).await;
+        // The oracle must not take it for a process of the original.
+        Machine { start: self.start + 1_000, ..copy }
     }
 
     async fn with_stores(
-        id: u64,
-        role: Role,
+        (id, role, place): (u64, Role, Place),
         ahead_millis: u64,
         around: &Surroundings,
         (log, ledger): (MemoryLogStore, MemoryLedger),
@@ -145,17 +162,21 @@ impl Machine {
         let ahead_millis = Arc::new(AtomicU64::new(ahead_millis));
         let log = spinning(&sync_millis, |on_sync_due| log.crash(Some(on_sync_due)));
         let faulty = Arc::new(FaultyLogStore::new(Arc::clone(&log) as Arc<dyn LogStore>));
-        let clock = BootClock { boot: id << 32, began_nanos: true_nanos(), ahead_millis };
+        // A copy must not have a boot id of its original.
+        let boot = (around.entropy.draw().expect("counts") as u64) << 32;
+        let clock = BootClock { boot, began_nanos: true_nanos(), ahead_millis };
         let (boot, began_nanos) = (clock.boot, clock.began_nanos);
         let ahead_millis = Arc::clone(&clock.ahead_millis);
-        let member = start(id, role, around, &faulty, &ledger, clock).await;
+        let member = start((id, role, &place), around, &faulty, &ledger, clock).await;
         Machine {
             id,
             role,
+            place,
             member,
             up: true,
             disk_refuses: false,
             start: 1,
+            returning_since: None,
             boot,
             began_nanos,
             around: around.clone(),
@@ -213,13 +234,19 @@ impl Machine {
     /// Starts the process.
     pub(crate) async fn start(&mut self) {
         assert!(!self.up, "it runs");
+        if must_rebuild(&self.log) {
+            let log = spinning(&self.sync_millis, MemoryLogStore::manual);
+            keep_journal(&self.log, &log);
+            (self.log, self.ledger) = (log, MemoryLedger::default());
+        }
         self.faulty = Arc::new(FaultyLogStore::new(Arc::clone(&self.log) as Arc<dyn LogStore>));
         self.disk_refuses = false;
         self.start += 1;
         let (boot, began_nanos) = (self.boot, self.began_nanos);
         let clock = BootClock { boot, began_nanos, ahead_millis: Arc::clone(&self.ahead_millis) };
         let (around, faulty) = (&self.around, &self.faulty);
-        self.member = start(self.id, self.role, around, faulty, &self.ledger, clock).await;
+        let member = (self.id, self.role, &self.place);
+        self.member = start(member, around, faulty, &self.ledger, clock).await;
         self.up = true;
     }
 
@@ -253,8 +280,7 @@ fn copy_of(ledger: &MemoryLedger) -> MemoryLedger {
 }
 
 async fn start(
-    id: u64,
-    role: Role,
+    (id, role, place): (u64, Role, &Place),
     around: &Surroundings,
     log: &Arc<FaultyLogStore>,
     ledger: &MemoryLedger,
@@ -264,10 +290,10 @@ async fn start(
     let resources = MemberResources {
         log: Arc::clone(log) as Arc<dyn LogStore>,
         ledger: Arc::new(ledger.clone()),
-        transport: Arc::new(MemoryTransport::<SimRuntime>::new(network, &address(id))),
+        transport: Arc::new(MemoryTransport::<SimRuntime>::new(network, &place.host)),
         clock: Arc::new(clock),
         entropy: Arc::clone(&around.entropy) as Arc<dyn Entropy>,
         has_threads: false,
     };
-    MemberHandle::start(options(id, role, &address(id)), resources).await.expect("starts")
+    MemberHandle::start(place.options(id, role), resources).await.expect("starts")
 }

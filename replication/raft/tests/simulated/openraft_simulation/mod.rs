@@ -9,7 +9,8 @@
 //! follows the other (faults.rs). Meanwhile operators change the configuration (network.rs), drain
 //! members, hand over the lead and make backups. Half of the runs have one recovery or two in a
 //! row: a partner-down (partner_down.rs), a replacement, a damaged majority or a restore
-//! (recoveries.rs). Clients of both families (clients.rs) use any server that they reach.
+//! (recoveries.rs), or a reinstallation, a rollback or a clone (lost_disks.rs).
+//! Clients of both families (clients.rs) use any server that they reach.
 //! Leases last 20 to 60 s, and the MCLT is 30 s. So leases expire, addresses are reused, and
 //! authorities run out within a run.
 //!
@@ -31,6 +32,7 @@
 mod answers;
 mod clients;
 mod faults;
+mod lost_disks;
 mod machine;
 mod network;
 mod oracle;
@@ -64,11 +66,15 @@ async fn play(seed: u64, oracle: Oracle) {
     for fault in 0..faults {
         for _ in (0..recoveries).filter(|_| fault == faults / 2) {
             let has_three = world.machines.len() == 3;
-            match world.draws.below(8) {
+            match world.draws.below(14) {
                 _ if oracle.failure().is_some() => {}
                 0 | 1 => world.restore().await,
                 2 | 3 if has_three => world.replace().await,
                 4 if has_three => world.damage_majority().await,
+                8 | 9 => world.reinstall().await,
+                10 | 11 => world.revert(1).await,
+                12 if has_three => world.revert(2).await,
+                13 if has_three => world.start_clone().await,
                 other => world.assert_partner_down(other != 7).await,
             }
         }

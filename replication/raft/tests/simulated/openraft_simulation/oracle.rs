@@ -89,6 +89,9 @@ pub(crate) struct Counts {
     pub(crate) replacements: u64,
     pub(crate) restores: u64,
     pub(crate) damaged: u64,
+    pub(crate) reinstalled: u64,
+    pub(crate) reverted: u64,
+    pub(crate) clones: u64,
     pub(crate) overlaps: u64,
     pub(crate) conflicts: u64,
 }

@@ -15,6 +15,14 @@ impl World {
         self.recover().await;
         let survivor = self.draw_server();
         self.part(survivor, truthful).await;
+        self.go_on_alone(survivor, truthful).await;
+        let millis = self.draws.below(90_000);
+        self.live(millis).await;
+        self.take_back(survivor).await;
+    }
+
+    /// Asserts partner-down at a server, and waits until it is the only voter.
+    pub(crate) async fn go_on_alone(&mut self, survivor: usize, truthful: bool) {
         let id = self.machines[survivor].id;
         let at = self.machines[survivor].member.clone();
         until::<SimRuntime>("the others are out of contact", || at.partner_down_case().is_ok())
@@ -32,9 +40,6 @@ impl World {
         let at = self.machines[survivor].member.clone();
         let mode = at.wait_for_mode(|mode| mode == Mode::Sole, TIMEOUT).await;
         assert_eq!(mode, Mode::Sole, "{:#?}", at.status());
-        let millis = self.draws.below(90_000);
-        self.live(millis).await;
-        self.take_back(survivor).await;
     }
 
     /// Separates the others from the survivor. Their machines lose power one after the other, or
@@ -62,7 +67,7 @@ impl World {
 
     /// Brings the others back. They learn of the new epoch and hand over their promises. Then new
     /// members take their places.
-    async fn take_back(&mut self, survivor: usize) {
+    pub(crate) async fn take_back(&mut self, survivor: usize) {
         self.mend().await;
         let kept = self.machines.remove(survivor);
         let others = std::mem::replace(&mut self.machines, vec![kept]);

@@ -6,7 +6,7 @@ use super::machine::{Machine, Surroundings};
 use super::network::Network;
 use super::oracle::Oracle;
 use crate::support::runtime::SimRuntime;
-use crate::support::simulated::{Draws, SimMember, address};
+use crate::support::simulated::{Draws, SimMember};
 use crate::support::{TIMEOUT, in_quorum, join, owned, until};
 use openraft::AsyncRuntime;
 use replication_ledger::{
@@ -49,6 +49,8 @@ pub(crate) struct World {
     pub(crate) comes_back: Vec<(u64, usize)>,
     /// Number of operators' requests that are not done yet.
     pub(crate) under_way: Arc<AtomicUsize>,
+    /// True if a firewall was set up since the network was last healed.
+    pub(crate) has_firewall: bool,
     /// The operator's newest backup.
     pub(crate) backup: MemoryLedger,
     last_id: u64,
@@ -80,6 +82,7 @@ impl World {
             clocks,
             comes_back: Vec::new(),
             under_way: Arc::default(),
+            has_firewall: false,
             backup: MemoryLedger::default(),
             last_id: 0,
         };
@@ -139,8 +142,11 @@ impl World {
     }
 
     pub(crate) fn cut(&self, from: usize, to: usize) {
-        let (from, to) = (self.machines[from].id, self.machines[to].id);
-        self.around.network.cut(&address(from), &address(to));
+        self.around.network.cut(self.host(from), self.host(to));
+    }
+
+    pub(crate) fn host(&self, position: usize) -> &str {
+        &self.machines[position].place.host
     }
 
     /// Lets time pass. Clients act, machines are switched on when they are due, and answers are
@@ -157,6 +163,7 @@ impl World {
             left -= slice;
             self.bring_back(slice).await;
             self.check_answers();
+            self.check_returns();
         }
     }
 
@@ -183,10 +190,16 @@ impl World {
         }
     }
 
+    /// Ends all cuts and firewalls.
+    pub(crate) fn heal(&mut self) {
+        self.around.network.heal_all();
+        self.has_firewall = false;
+    }
+
     /// Ends all faults. From here on the cluster must recover by itself.
     pub(crate) async fn mend(&mut self) {
         self.oracle.note(|| "everything is mended".to_owned());
-        self.around.network.heal_all();
+        self.heal();
         self.around.network.set_latency(Duration::from_micros(150));
         self.comes_back.clear();
         for position in 0..self.machines.len() {
@@ -208,6 +221,8 @@ impl World {
         self.mend().await;
         self.undrain().await;
         for machine in &self.machines {
+            // [AV-D3] After several failed returns, the log must move for a minute first.
+            machine.member.wait_for_mode(Mode::commits, 2 * TIMEOUT).await;
             in_quorum(&machine.member).await;
         }
         until::<SimRuntime>("all vote and are whole", || self.all_vote_and_are_whole()).await;
