@@ -109,3 +109,28 @@ fn a_large_journal_is_merged_over_a_slow_link_in_one_attempt() {
         });
     }
 }
+
+// proves [AV-I6]
+#[test]
+fn after_a_restart_an_unmerged_record_does_not_hide_a_newer_lease() {
+    SimRuntime::with_seed(1).block_on(async {
+        let network = Arc::new(MemoryNetwork::default());
+        let mut machines = group(&network, &WITH_WITNESS).await;
+        let lease = owned(&machines[1].member, 1)[0];
+        let renew = async |member: &SimMember| {
+            let outcome = member.propose(short_bind(1, lease)).await;
+            matches!(outcome, Ok(Outcome::Bound { .. }))
+        };
+        assert!(renew(&machines[1].member).await);
+        network.block(&address(2), &address(1), Firewall::DropsAll);
+        while !renew(&machines[1].member).await {
+            SimRuntime::sleep(Duration::from_millis(250)).await;
+        }
+        SimRuntime::sleep(Duration::from_secs(3)).await;
+        assert!(renew(&machines[0].member).await);
+        SimRuntime::sleep(Duration::from_secs(2)).await;
+        machines[1].lose_power().await;
+        let shown = machines[1].member.with_view(|view| view.binding(lease).cloned());
+        assert_eq!(shown.map(|binding| binding.promised_by), Some(MemberId(1)));
+    });
+}
