@@ -131,7 +131,7 @@ pub use types::log_time::{LogTime, Timestamp};
 pub use types::octets::Octets;
 pub use types::past_time::PastTime;
 pub use types::prefix6::{Prefix6, Range6};
-pub use types::present::{BindingTimes, Present};
+pub use types::present::{BindingTimes, JournalOffsets, Present};
 pub use types::relay_path::{PathHop, PathView, RelayPath};
 pub use types::stable_hash::stable_hash_64;
 pub use types::version::Version;

@@ -7,8 +7,9 @@
 
 use crate::{
     Binding, Checksum, Claim, ClassNumber, ClientKey, ConfigRevision, Event, Globals,
-    HardwareAddress, Holding, Host, HostRevision, HostTable, KeyRange, LeaseKey, Line, LineCounts,
-    LogTime, MemberId, NameEntry, NameTable, Prefix6, REPLY_SECONDS, Timestamp, VpnNumber,
+    HardwareAddress, Holding, Host, HostRevision, HostTable, JournalOffsets, KeyRange, LeaseKey,
+    Line, LineCounts, LogTime, MemberId, NameEntry, NameTable, Prefix6, REPLY_SECONDS, Timestamp,
+    VpnNumber,
 };
 use std::net::Ipv6Addr;
 use std::sync::Arc;
@@ -28,9 +29,9 @@ pub trait LedgerView {
     /// The record of an address, if it was ever given out.
     fn binding(&self, address: LeaseKey) -> Option<&Binding>;
 
-    /// For a binding from this member's journal: wall time minus log time at its last transaction,
-    /// in milliseconds. The log does not know the outages of an isolated member.
-    fn journal_offset_millis(&self, _binding: &Binding) -> Option<i64> {
+    /// For a binding from this member's journal: the member's clocks at its last transaction. The log
+    /// does not know the outages of an isolated member.
+    fn journal_offsets(&self, _binding: &Binding) -> Option<JournalOffsets> {
         None
     }
 

@@ -66,6 +66,7 @@ impl ClusterClock {
         Present {
             lease,
             wall: logged.plus_millis(if lag >= LAG_MIN_MILLIS { lag } else { 0 }),
+            running_offset_millis: None,
             // A clock that went back has not measured the outage.
             unknown_outage_after: self.rebooted_at.filter(|_| lag < -PAUSE_MAX_MILLIS),
         }

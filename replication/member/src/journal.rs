@@ -24,9 +24,9 @@ use crate::authority::BootTime;
 use index::{AddressIndex, ShardedMap};
 use replication_ledger::{
     Binding, BindingState, Claim, ClassNumber, ClientKey, Command, FirstTransaction,
-    HardwareAddress, HeldSince, JournalKind, JournalRecord, KeyRange, LeaseKey, LedgerView, Line,
-    LineCounts, MemberId, Merge, Ownership, OwnershipMap, PastTime, Prefix6, RecentEnds,
-    RunningTime, Timestamp, VpnNumber, merged_sequence,
+    HardwareAddress, HeldSince, JournalKind, JournalOffsets, JournalRecord, KeyRange, LeaseKey,
+    LedgerView, Line, LineCounts, MemberId, Merge, Ownership, OwnershipMap, PastTime, Prefix6,
+    RecentEnds, RunningTime, Timestamp, VpnNumber, merged_sequence,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -122,8 +122,7 @@ pub(crate) struct Kept {
     pub(crate) since: RunningTime,
     pub(crate) off_millis: u64,
     first: Option<FirstTransaction>,
-    /// Wall time minus log time at the last transaction.
-    offset_millis: i64,
+    offsets: JournalOffsets,
     /// The number of older records of the address that stay on the disk.
     former_holdings: u8,
 }
@@ -262,10 +261,14 @@ impl Journal {
         // [AV-I6] The record is newer than the binding that it replaces, whatever the clocks show.
         let clock = &applied.globals().wall_clock;
         let replaced = committed.map_or(Timestamp(0), |known| clock.time_of(known.cltt.next()));
-        let offset_millis = now.wall_of(record).max(replaced).millis_since(binding.cltt.log_time());
+        let logged = binding.cltt.log_time();
+        let offsets = JournalOffsets {
+            wall_millis: now.wall_of(record).max(replaced).millis_since(logged),
+            running_millis: record.cltt.millis_since(RunningTime(logged.0)),
+        };
         let kept = Kept {
             binding,
-            offset_millis,
+            offsets,
             sequence: record.sequence,
             base_index: record.base_index,
             until: record.until,
@@ -345,12 +348,12 @@ impl Journal {
         counts.then_some(&kept.binding)
     }
 
-    /// See [`LedgerView::journal_offset_millis`]. `binding` may be a copy.
-    pub(crate) fn offset_millis(&self, binding: &Binding) -> Option<i64> {
+    /// See [`LedgerView::journal_offsets`]. `binding` may be a copy.
+    pub(crate) fn offsets(&self, binding: &Binding) -> Option<JournalOffsets> {
         let kept = self.records.get(&binding.address)?;
         let is_same = (kept.binding.cltt, kept.binding.changed_index)
             == (binding.cltt, binding.changed_index);
-        is_same.then_some(kept.offset_millis)
+        is_same.then_some(kept.offsets)
     }
 
     fn newest<'a>(

@@ -11,8 +11,8 @@ use crate::isolated::{Isolated, JournalView};
 use crate::journal::Journal;
 use replication_ledger::{
     Binding, BindingKey, Claim, ClassNumber, ClientKey, Globals, HardwareAddress, HostTable,
-    KeyRange, LeaseKey, LedgerView, Line, LineCounts, MemberId, NameTable, Prefix6, Timestamp,
-    VpnNumber,
+    JournalOffsets, KeyRange, LeaseKey, LedgerView, Line, LineCounts, MemberId, NameTable, Prefix6,
+    Timestamp, VpnNumber,
 };
 use std::net::Ipv6Addr;
 
@@ -92,8 +92,8 @@ impl<V: LedgerView> LedgerView for MemberView<'_, V> {
         ask!(self, binding(address))
     }
 
-    fn journal_offset_millis(&self, binding: &Binding) -> Option<i64> {
-        ask!(self, journal_offset_millis(binding))
+    fn journal_offsets(&self, binding: &Binding) -> Option<JournalOffsets> {
+        ask!(self, journal_offsets(binding))
     }
 
     fn bindings_of_client<'a>(

@@ -10,7 +10,9 @@ use crate::late_changes::LateChanges;
 use crate::lease_clock::LeaseClock;
 use crate::mode::{Mode, SilentReason};
 use crate::phase::Phase;
-use replication_ledger::{LogTime, MemberId, PastTime, Present, Session, Timestamp, Version};
+use replication_ledger::{
+    LogTime, MemberId, PastTime, Present, RunningTime, Session, Timestamp, Version,
+};
 
 /// A member's phase, and what it may promise until the next standing is published.
 #[derive(Clone, Debug)]
@@ -94,7 +96,12 @@ impl Standing {
 
     /// The lease clock and the cluster's wall time at this moment.
     pub fn present(&self, boot: BootTime, wall: Timestamp, applied: LogTime) -> Present {
-        self.cluster_clock.present(self.clock.lease(boot, applied), wall)
+        let lease = self.clock.lease(boot, applied);
+        let running_offset = self.clock.running(boot).millis_since(RunningTime(lease.0));
+        Present {
+            running_offset_millis: Some(running_offset),
+            ..self.cluster_clock.present(lease, wall)
+        }
     }
 
     /// The time for observations that members compare with each other, such as relay coverage. It is

@@ -6,12 +6,21 @@ use crate::{Binding, LedgerView, PastTime, Timestamp, WallClock};
 /// against those of other servers.
 const UNKNOWN_OUTAGE_MILLIS: i64 = 30 * 86_400_000;
 
+/// The other clocks minus the log time at the last transaction of a journal record, in milliseconds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct JournalOffsets {
+    /// The cluster's wall time.
+    pub wall_millis: i64,
+    /// The member's running time.
+    pub running_millis: i64,
+}
+
 /// Converts the times of one binding to the cluster's wall time.
 #[derive(Clone, Copy, Debug)]
 pub struct BindingTimes<'v> {
     clock: &'v WallClock,
-    /// For a journal record: the log time from which its own offset counts, and that offset.
-    journaled: Option<(Timestamp, i64)>,
+    /// For a journal record: the log time from which its own offsets count, and those offsets.
+    journaled: Option<(Timestamp, JournalOffsets)>,
 }
 
 impl<'v> BindingTimes<'v> {
@@ -20,7 +29,7 @@ impl<'v> BindingTimes<'v> {
     pub fn of(binding: &Binding, view: &'v impl LedgerView) -> BindingTimes<'v> {
         let globals = view.globals();
         let unlogged = globals.log_time.at.plus_millis(1).min(binding.cltt.log_time());
-        let journaled = view.journal_offset_millis(binding).map(|offset| (unlogged, offset));
+        let journaled = view.journal_offsets(binding).map(|offsets| (unlogged, offsets));
         BindingTimes { clock: &globals.wall_clock, journaled }
     }
 
@@ -36,8 +45,11 @@ impl<'v> BindingTimes<'v> {
     }
 
     fn by_journal(&self, moment: Timestamp) -> Option<Timestamp> {
-        let (_, offset) = self.journaled.filter(|(since, _)| moment >= *since)?;
-        Some(moment.plus_millis(offset))
+        Some(moment.plus_millis(self.offsets_at(moment)?.wall_millis))
+    }
+
+    fn offsets_at(&self, moment: Timestamp) -> Option<JournalOffsets> {
+        self.journaled.filter(|(since, _)| moment >= *since).map(|(_, offsets)| offsets)
     }
 }
 
@@ -48,6 +60,8 @@ pub struct Present {
     pub lease: Timestamp,
     /// The cluster's wall time. It includes every outage, also one that is not in this member's log.
     pub wall: Timestamp,
+    /// The member's running time minus its lease clock, in milliseconds, if it is known.
+    pub running_offset_millis: Option<i64>,
     /// Set if the machine was off after this log time, and its clock does not show for how long.
     pub unknown_outage_after: Option<Timestamp>,
 }
@@ -55,7 +69,7 @@ pub struct Present {
 impl Present {
     /// The present of a cluster that never had an outage.
     pub const fn at(now: Timestamp) -> Present {
-        Present { lease: now, wall: now, unknown_outage_after: None }
+        Present { lease: now, wall: now, running_offset_millis: None, unknown_outage_after: None }
     }
 
     /// The beginning of the present second of wall time.
@@ -78,10 +92,34 @@ impl Present {
     // [AV-T4] No wall clock makes an age smaller than the lease clock has measured.
     #[inline]
     pub fn time_of(self, time: PastTime, times: &BindingTimes<'_>) -> Timestamp {
-        let measured = times.past(time).min(self.deadline(time.log_time()));
+        // The lease clock jumps when a member with a journal catches up. Its running time does not.
+        let offsets = times.offsets_at(time.log_time()).zip(self.running_offset_millis);
+        let jumped = offsets.map_or(0, |(then, now)| then.running_millis.saturating_sub(now));
+        let measured = times.past(time).min(self.deadline(time.log_time()).plus_millis(jumped));
         match self.unknown_outage_after {
             Some(boot) if time.log_time() <= boot => measured.plus_millis(-UNKNOWN_OUTAGE_MILLIS),
             _ => measured,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    // proves [AV-T4]
+    #[test]
+    fn a_jump_of_the_lease_clock_does_not_age_a_journal_record() {
+        // The record is 5 s old. Since then, entries have moved the lease clock forward by 20 s.
+        let offsets = JournalOffsets { wall_millis: 20_000, running_millis: 0 };
+        let (clock, recorded) = (WallClock::default(), Timestamp::from_seconds(100));
+        let times = BindingTimes { clock: &clock, journaled: Some((recorded, offsets)) };
+        let now = Present {
+            running_offset_millis: Some(-20_000),
+            ..Present::at(Timestamp::from_seconds(125))
+        };
+        let age = |now: Present| now.wall.millis_since(now.time_of(PastTime::at(recorded), &times));
+        assert_eq!(age(now), 5_000);
+        assert_eq!(age(Present { wall: Timestamp::from_seconds(60), ..now }), 5_000, "set back");
     }
 }

@@ -5,8 +5,8 @@ use super::Isolated;
 use crate::journal::{Journal, Key};
 use replication_ledger::{
     Binding, BindingKey, BindingState, Claim, ClassNumber, ClientKey, Globals, HardwareAddress,
-    HostTable, KeyRange, LeaseKey, LedgerView, Line, LineCounts, MemberId, NameTable, Ownership,
-    Prefix6, Reserved, Timestamp, VpnNumber,
+    HostTable, JournalOffsets, KeyRange, LeaseKey, LedgerView, Line, LineCounts, MemberId,
+    NameTable, Ownership, Prefix6, Reserved, Timestamp, VpnNumber,
 };
 use std::net::Ipv6Addr;
 
@@ -103,8 +103,8 @@ impl<V: LedgerView> LedgerView for JournalView<'_, V> {
         self.journaled(address).or_else(|| self.applied.binding(address))
     }
 
-    fn journal_offset_millis(&self, binding: &Binding) -> Option<i64> {
-        self.journal.offset_millis(binding)
+    fn journal_offsets(&self, binding: &Binding) -> Option<JournalOffsets> {
+        self.journal.offsets(binding)
     }
 
     fn bindings_of_client<'a>(
