@@ -57,8 +57,8 @@ pub struct AnswerPlan<'m> {
     pub query: UdpQuery<'m>,
     /// The result.
     pub finding: Finding<'m>,
-    /// The value of option 221 of the answer: the VPN of the query, if it was named and is
-    /// configured.
+    /// The value of option 221 of the answer: the VPN of the query, if it was named, and is
+    /// configured or has the lease.
     vpn: Option<&'m [u8]>,
     /// The sender of the query.
     requestor: Requestor<'m>,
@@ -190,8 +190,6 @@ pub(crate) fn decide<'m, V: LedgerView>(
         return Err(DropReason::QueryVpn);
     };
     let (view, knowledge, now) = (context.view, context.knowledge, context.knowledge.now);
-    let named = message.option(OptionCode::VSS);
-    let used = named.filter(|_| vpn == VpnNumber::GLOBAL || settings.vpn(vpn).is_some());
     let finding = match dialect {
         UdpDialect::Lq01 => {
             let reservations = lq01::wants_reservations(leasequery, message);
@@ -212,6 +210,11 @@ pub(crate) fn decide<'m, V: LedgerView>(
         }
         _ => now.wall,
     };
+    // A lease outlives the configuration of its VPN. Without the option, it would look global.
+    let is_used = vpn == VpnNumber::GLOBAL
+        || settings.vpn(vpn).is_some()
+        || matches!(finding, Finding::Active(_));
+    let used = message.option(OptionCode::VSS).filter(|_| is_used);
     let server_identifier = context.me.server_identifier;
     Ok(AnswerPlan {
         message,
