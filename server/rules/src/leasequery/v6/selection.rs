@@ -24,7 +24,11 @@ impl Selection {
     ///
     /// # Errors
     /// The link, or the address of a query by address, is not served here [Y-02] [Y-17].
-    pub(crate) fn new(request: Request, view: &impl LedgerView) -> Result<Selection, Refusal> {
+    pub(crate) fn new(
+        request: Request,
+        view: &impl LedgerView,
+        gaps: Gaps,
+    ) -> Result<Selection, Refusal> {
         let settings = &view.globals().settings.ipv6;
         let mut subnets = Vec::new();
         let is_configured = match (&request.key, request.scope) {
@@ -34,8 +38,10 @@ impl Selection {
                 !subnets.is_empty()
             }
             // A reserved prefix may lie outside all pools, and a lease may outlive its pool.
+            // [AV-I6] So NotConfigured would deny a lease that this member may lack.
             (&QueryKey::Address(address), Scope::Vpn(vpn)) => {
-                settings.subnet_of(vpn, address).is_some()
+                gaps.may_lack_leases()
+                    || settings.subnet_of(vpn, address).is_some()
                     || settings.prefix_pool_around(vpn, address).is_some()
                     || view.bindings_around(vpn, address).next().is_some()
             }

@@ -78,7 +78,8 @@ fn answer(
     let (false, Scope::Vpn(vpn)) = (request.key.needs_tcp(), request.scope) else {
         return Err(Refusal::not_allowed("this query needs TCP"));
     };
-    let selection = Selection::new(request, view)?;
+    let gaps = knowledge.gaps(view.globals(), true);
+    let selection = Selection::new(request, view, gaps)?;
     let request = &selection.request;
     let running = |binding| selection.matching(binding).filter(|lease| lease.runs(now.lease));
     let leases = match &request.key {
@@ -89,7 +90,7 @@ fn answer(
         QueryKey::Duid(duid) => held_by(view, duid).filter_map(running).collect(),
         _ => Vec::new(),
     };
-    if leases.is_empty() && !selection.may_deny(view, knowledge.gaps(view.globals(), true)) {
+    if leases.is_empty() && !selection.may_deny(view, gaps) {
         return Err(Refusal::INCOMPLETE);
     }
     let (links, moment) = (one_per_link(&leases, &settings.ipv6), Moment::new(view, now, &leases));

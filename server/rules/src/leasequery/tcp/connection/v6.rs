@@ -55,7 +55,7 @@ impl<P: PastView> LeasequeryConnection<P> {
         let kind = request.as_ref().ok().map(kind_of);
         let selection = request.and_then(|request| {
             self.admit6(kind_of(&request))?;
-            Selection::new(request, view)
+            Selection::new(request, view, call.now.knowledge.gaps(view.globals(), true))
         });
         let late = call.source.late_changes(call.now.time());
         match selection {
