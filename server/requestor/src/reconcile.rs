@@ -14,7 +14,7 @@
 //! 3. If none has it: the later start-time-of-state.
 //! 4. The record that does not come from another server.
 //!
-//! If none of them applies, these follow: the record that has a time at all, the later
+//! A record that has a time at all wins before rule 4. If no rule applies, these follow: the later
 //! start-time-of-state, an active lease, the order of the servers.
 //!
 //! Consider before a change:
@@ -41,10 +41,10 @@ pub enum Reason {
     LastTransactionOrState,
     /// Its start-time-of-state is later.
     StartOfState,
-    /// Its server saw the transaction itself.
-    Local,
     /// Only this record has a time.
     HasTime,
+    /// Its server saw the transaction itself.
+    Local,
     /// Its state began later. Both have the same last transaction.
     LaterState,
     /// It has a lease, and the other does not.
@@ -311,8 +311,9 @@ pub fn better(first: &Record, second: &Record) -> (Ordering, Reason) {
     let tells_time =
         |record: &Record| record.last_transaction.is_some() || record.start_of_state.is_some();
     let steps = [
-        (second.remote.cmp(&first.remote), Reason::Local),
+        // A server that has never heard of a lease reports the address as local and without a time.
         (tells_time(first).cmp(&tells_time(second)), Reason::HasTime),
+        (second.remote.cmp(&first.remote), Reason::Local),
         (first.start_of_state.cmp(&second.start_of_state), Reason::LaterState),
         (first.state.is_active().cmp(&second.state.is_active()), Reason::Active),
     ];

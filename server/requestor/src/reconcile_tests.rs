@@ -53,6 +53,7 @@ fn the_newer_record_is_found_as_rfc_6926_says() {
     check(remote(active()), active(), false, Local);
     // The further rules.
     check(with_time(cltt, 10), ServerMessage::new(11, 1).about([10, 0, 0, 1]), true, HasTime);
+    check(remote(both(10, 9)), ServerMessage::new(11, 1).about([10, 0, 0, 1]), true, HasTime);
     check(both(10, 5), both(10, 2), false, LaterState);
     check(active(), ServerMessage::new(11, 1).about([10, 0, 0, 1]), true, Active);
     check(active(), active(), true, Order);
