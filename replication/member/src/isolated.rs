@@ -88,6 +88,7 @@ impl Isolated {
         }
         self.globals.applied_index = globals.applied_index;
         self.globals.log_time = globals.log_time;
+        self.globals.wall_clock.clone_from(&globals.wall_clock);
         self.globals.members.clone_from(&globals.members);
         self.globals.ownership.clone_from(&globals.ownership);
         self.globals.imports.clone_from(&globals.imports);
