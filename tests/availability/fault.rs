@@ -100,6 +100,13 @@ impl Fault {
         files::note_synced(&member.data_dir(), &synced_file(member))
     }
 
+    /// Makes the next start of a member that was prepared for [`Fault::PowerLoss`] look like a reboot.
+    pub(crate) fn change_boot_id(member: &mut MemberProcess, boot_id: u64) -> Result<()> {
+        let file = member.config_path().with_file_name("boot-id");
+        member.set_environment("FAULTY_HOST_BOOT_ID", &file.display().to_string());
+        Ok(fs::write(file, format!("{boot_id:032x}"))?)
+    }
+
     /// Lets it happen to member `id`; a flapping cable has flapped when this returns.
     pub(crate) fn strike(self, lab: &Lab, cluster: &mut Cluster, id: u64) -> Result<()> {
         let others = lab.others(id);

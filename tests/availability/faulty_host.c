@@ -2,11 +2,14 @@
  * The file that FAULTY_HOST names holds two numbers, read anew at every call: by how many seconds
  * the wall clock is wrong (the other clocks are right, as after a step of the time of day), and how
  * many microseconds each sync of a file takes beyond its own time. Each sync adds the inode and
- * the length of its file to the file that FAULTY_HOST_SYNCED names, so that a test can take the rest away. */
+ * the length of its file to the file that FAULTY_HOST_SYNCED names, so that a test can take the rest away.
+ * The file that FAULTY_HOST_BOOT_ID names replaces the boot ID of the kernel. */
 #define _GNU_SOURCE
 #include <fcntl.h>
+#include <stdarg.h>
 #include <stdint.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -33,6 +36,17 @@ int clock_gettime(clockid_t clock, struct timespec *now) {
   if (failed == 0 && (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE))
     now->tv_sec += host[0];
   return (int)failed;
+}
+
+int open64(const char *path, int flags, ...) {
+  va_list rest;
+  va_start(rest, flags);
+  int has_mode = (flags & O_CREAT) || (flags & O_TMPFILE) == O_TMPFILE;
+  mode_t mode = has_mode ? va_arg(rest, mode_t) : 0;
+  va_end(rest);
+  int is_boot_id = strcmp(path, "/proc/sys/kernel/random/boot_id") == 0;
+  const char *other = is_boot_id ? getenv("FAULTY_HOST_BOOT_ID") : NULL;
+  return openat64(AT_FDCWD, other ? other : path, flags, mode);
 }
 
 static int sync_slowly(long call, int file) {

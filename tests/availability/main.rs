@@ -14,7 +14,7 @@
 //! the end. Each story is a process with its own mount and network namespace, and its child
 //! processes end with it. So the suite leaves nothing behind.
 //!
-//! Reboots and drifting clocks are tested by the simulations. `tests/bench` measures how
+//! Drifting clocks are tested by the simulations. `tests/bench` measures how
 //! long clients wait.
 //!
 //! Usage: `availability [--list] [TEXT...]`: the stories whose names contain one of the texts. With

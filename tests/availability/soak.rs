@@ -6,18 +6,21 @@
 //! healthy again. While one member fails, the other servers must serve, even a client that
 //! reaches only one of them and always sends `secs` = 0; while two fail, none has
 //! to. A round of events ends with the checks of every story, for all DHCPACKs since the beginning
-//! (`stage.rs`). Clients of DHCPv6 come and go all the time, too (`routers.rs`).
+//! (`stage.rs`). Clients of DHCPv6 come and go all the time, too (`routers.rs`), and a requestor
+//! asks all servers by leasequery (`soak/requestor.rs`).
 //!
-//! In the last third, members are also replaced, and each round ends with one or two recoveries of
-//! the whole cluster (`soak/recoveries.rs`). They come last, because their resumption changes the
-//! rules for two hours.
+//! In the last third, members are also replaced or reinstalled, and each round ends with one or two
+//! recoveries of the whole cluster (`soak/recoveries.rs`). They come last, because their resumption
+//! changes the rules for two hours.
 //!
 //! The clients of the load never share a line or a relay agent with an attacker. The seed repeats
 //! the order of events, but not their timing. So a failure may need several runs.
 //!
 //! `SOAK_SECONDS` and `SOAK_SEED` in the environment set the length and the seed.
 
+mod outages;
 mod recoveries;
+mod requestor;
 mod work;
 
 use std::path::PathBuf;
@@ -34,6 +37,7 @@ use tests::random::Random;
 use tests::tier::is_long;
 use tests::wait;
 
+use self::requestor::Requestor;
 use self::work::Network;
 use crate::attack::Attack;
 use crate::fault::Fault;
@@ -77,6 +81,7 @@ const FAULTS: [Fault; 7] = [
 
 struct Soak {
     stage: Stage,
+    requestor: Requestor,
     random: Random,
     start: Instant,
     /// The release of each member.
@@ -117,6 +122,7 @@ pub(crate) fn play() -> Result<()> {
         Some(Routers::start(stage.lab.clients(), stage.cluster.servers6(), network.length(), seed));
     let releases = vec![VERSION; stage.cluster.members.len()];
     let mut soak = Soak {
+        requestor: Requestor::start(&stage, seed)?,
         stage,
         random,
         start: Instant::now(),
@@ -139,11 +145,16 @@ impl Soak {
         let mut earlier: Vec<PathBuf> = Vec::new();
         while self.start.elapsed() < duration {
             self.routers().resume();
+            self.requestor.set_resting(false);
             self.stage.open_with(WORK, RATE)?;
             let round = Instant::now();
             while round.elapsed() < ROUND && self.start.elapsed() < duration {
                 self.event()?;
             }
+            self.requestor.set_resting(true);
+            let records = self.requestor.check()?;
+            ensure!(!records.contains(&0), "leasequeries got {records:?} records");
+            self.note(&format!("{records:?} leasequery records of DHCPv4 and DHCPv6 are right"));
             let replies = self.routers().check(&self.stage.cluster.members)?;
             let verdict = self.stage.close(&earlier)?;
             verdict.clients_content()?;
@@ -171,9 +182,12 @@ impl Soak {
         let attacker = attack.map(|attack| attack.start(&self.stage, self.random.draw()));
         let beside = attack.map_or(String::new(), |attack| format!(", beside {attack:?}"));
         let start = Instant::now();
-        match self.random.below(12) {
+        match self.random.below(15) {
             0 if start >= self.recoveries_from => self.replace(&beside),
+            1 if start >= self.recoveries_from => self.reinstall(&beside),
             0..6 => self.fail(&beside),
+            6..8 => self.boot_without_contact(&beside),
+            8 => self.drop_one_direction(&beside),
             _ => self.work(&beside),
         }?;
         let seconds = start.elapsed().as_secs() as u32 + 1;
@@ -183,6 +197,7 @@ impl Soak {
         }
         let count = attacker.map_or(Ok(0), |attacker| attacker.stop())?;
         self.is_healthy()?;
+        self.requestor.check()?;
         let sizes = self.sizes()?;
         self.note(&format!("healthy after {count} hostile messages or connections: {sizes}"));
         Ok(())
@@ -205,7 +220,7 @@ impl Soak {
 
     /// One member fails, and the others serve; or two do, and all come back.
     fn fail(&mut self, beside: &str) -> Result<()> {
-        let hold = Duration::from_millis(self.random.below(HOLD_MILLIS_MAX) as u64);
+        let hold = self.draw_hold();
         let members = self.stage.cluster.members.len() as u64;
         let id = 1 + self.random.below(members as usize) as u64;
         let fault = self.random.pick(&FAULTS);
@@ -235,6 +250,10 @@ impl Soak {
         std::thread::spawn(move || {
             namespace.run(|| client.obtain_oddly(&Relay::bind(relay(4), server)?).map(drop))
         })
+    }
+
+    fn draw_hold(&mut self) -> Duration {
+        Duration::from_millis(self.random.below(HOLD_MILLIS_MAX) as u64)
     }
 
     fn routers(&self) -> &Routers {

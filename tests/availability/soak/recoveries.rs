@@ -1,15 +1,14 @@
-//! Replacements, restores and damaged majorities during the soak. No lease may be lost in them,
-//! because a member that has it takes part in each.
+//! Replacements, reinstalls, restores and damaged majorities during the soak. No lease may be lost in
+//! them, because a member that has it takes part in each.
 
 use std::fs;
-use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use tests::cluster::status;
 use tests::load::AckTail;
 use tests::wait;
 
-use super::{HOLD_MILLIS_MAX, Soak};
+use super::Soak;
 use crate::fault::Fault;
 
 impl Soak {
@@ -37,7 +36,7 @@ impl Soak {
         let id = self.server().id;
         let (place, survivor) = (id as usize - 1, usize::from(id == 1));
         self.note(&format!("m{id} is replaced{beside}"));
-        let hold = Duration::from_millis(self.random.below(HOLD_MILLIS_MAX) as u64);
+        let hold = self.draw_hold();
         let (old_id, stage) = (self.stage.member_id(id).to_string(), &mut self.stage);
         Fault::Split.strike(&stage.lab, &mut stage.cluster, id)?;
         stage.isolated(id)?;
@@ -50,6 +49,42 @@ impl Soak {
         stage.served(&AckTail::at_end(&stage.acks()), None)?;
         self.rejoin(place, survivor)?;
         self.resume(survivor)
+    }
+
+    /// A server loses its disk, and runs without a cluster for a while. Then it joins under a new id.
+    pub(super) fn reinstall(&mut self, beside: &str) -> Result<()> {
+        let id = self.server().id;
+        let (place, survivor) = (id as usize - 1, usize::from(id == 1));
+        self.note(&format!("m{id} is reinstalled{beside}"));
+        let old_id = self.stage.member_id(id).to_string();
+        self.stage.merged()?;
+        self.stage.cluster.members[place].kill()?;
+        self.wipe(place)?;
+        self.stage.cluster.members[place].start()?;
+        self.requestor.ask_now()?;
+        self.stage.served(&AckTail::at_end(&self.stage.acks()), None)?;
+        let members = &self.stage.cluster.members;
+        let (member, at) = (&members[place], &members[survivor]);
+        wait::success(|| at.succeed(&["cluster", "replace", &old_id, "--yes"]).map(drop))?;
+        wait::success(|| {
+            let output = member.join(at.addresses.peer, &at.succeed(&["cluster", "token"])?)?;
+            ensure!(output.status.success(), "join: {}", String::from_utf8_lossy(&output.stderr));
+            Ok(())
+        })?;
+        self.has_backup = false;
+        self.stage.read_member_id(place)?;
+        self.resume(survivor)
+    }
+
+    /// Deletes the data of a stopped member, and gives it an id that the cluster never had.
+    fn wipe(&mut self, place: usize) -> Result<()> {
+        self.use_newest_release(place);
+        let (member, id) = (&self.stage.cluster.members[place], self.stage.unused_member_id());
+        fs::remove_dir_all(member.data_dir())?;
+        member.configure("")?;
+        let (config, old) = (member.config_path(), format!("\nid = {}\n", member.id));
+        let text = fs::read_to_string(&config)?.replace(&old, &format!("\nid = {id}\n"));
+        Ok(fs::write(&config, text)?)
     }
 
     /// Recovers the whole cluster. The clients must rest, and the members must be level.
@@ -82,17 +117,15 @@ impl Soak {
         if !self.has_backup {
             self.back_up()?;
         }
+        // The restored server must not deny this lease, which the backup lacks.
+        self.requestor.add_subscriber(&self.stage)?;
         let restored = self.server().id as usize - 1;
         self.note(&format!("m{} restores the backup", restored + 1));
         self.stage.cluster.members.iter_mut().try_for_each(|member| member.kill())?;
-        self.use_newest_release(restored);
-        let (backup, id) = (self.backup_arguments(), self.stage.unused_member_id());
+        self.wipe(restored)?;
+        let backup = self.backup_arguments();
         let member = &mut self.stage.cluster.members[restored];
-        fs::remove_dir_all(member.data_dir())?;
-        member.configure("")?;
-        let (config, old) = (member.config_path(), format!("\nid = {}\n", member.id));
-        fs::write(&config, fs::read_to_string(&config)?.replace(&old, &format!("\nid = {id}\n")))?;
-        let config = config.display().to_string();
+        let config = member.config_path().display().to_string();
         let mut words = vec!["cluster", "restore", "--config", &config, "--resume", "--yes"];
         words.extend(backup.iter().map(String::as_str));
         member.succeed(&words)?;
@@ -100,6 +133,7 @@ impl Soak {
         member.start()?;
         self.stage.read_member_id(restored)?;
         self.stage.cluster.apply(&self.network.text())?;
+        self.requestor.ask_now()?;
         let others = (0..self.releases.len()).filter(|place| *place != restored);
         others.into_iter().try_for_each(|place| self.rejoin(place, restored))
     }

@@ -1,7 +1,6 @@
 //! The routine work of an operator during the soak.
 
 use std::net::Ipv4Addr;
-use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use tests::client::{Client, Relay};
@@ -12,7 +11,7 @@ use tests::requestor::{Key, bulk_query};
 use tests::stream::{Connection, Framing};
 use tests::wait;
 
-use super::{HOLD_MILLIS_MAX, Soak};
+use super::Soak;
 use crate::fault::Fault;
 use crate::{routers, stage};
 
@@ -88,6 +87,7 @@ impl Network {
         let ipv4 = stage::NETWORK
             .replace("10.16.1.0-10.31.255.0", POOL)
             .replace("\"10.16.0.1\"", &format!("\"10.16.0.{}\"", self.router))
+            .replace("permitted = [", "permitted = ['2001:db8:ff::/64', ")
             .replace("[leasequery]", &(reservation + "[leasequery]"));
         let ipv6 = routers::network(self.length());
         format!("{ipv4}{ipv6}clients.identify_by = '{}'\n", self.identity)
@@ -169,6 +169,7 @@ impl Soak {
     fn renumber(&mut self) -> Result<()> {
         self.routers().expect_length(None);
         self.network.lengths.rotate_left(1);
+        let hold = self.draw_hold();
         let (network, stage) = (self.network.text(), &mut self.stage);
         if !stage.shape.outvotes_one() {
             stage.cluster.apply(&network)?;
@@ -178,7 +179,7 @@ impl Soak {
         if stage.shape.outvotes_one() {
             stage.cluster.apply(&network)?;
         }
-        wait::hold(Duration::from_millis(self.random.below(HOLD_MILLIS_MAX) as u64));
+        wait::hold(hold);
         Fault::Split.heal(&stage.lab, &mut stage.cluster, 2)?;
         self.is_healthy()?;
         self.routers().expect_length(Some(self.network.length()));

@@ -87,7 +87,7 @@ impl Lab {
             script += &format!("ip -n {place} addr add {}/64 dev eth0 nodad\n", address6(host));
         }
         script += "ip -n clients addr add 192.0.2.21/24 dev eth0\n";
-        for number in 1..=4 {
+        for number in 1..=5 {
             script += &format!("ip -n clients addr add {}/32 dev eth0\n", relay(number).ip());
         }
         shell(&script)?;
@@ -148,10 +148,19 @@ impl Lab {
 
     /// From now on a member hears nothing from these other ones; clients it hears.
     pub fn deafen(&self, id: u64, to: &[u64]) -> Result<()> {
-        let from: Vec<String> = to.iter().map(|id| address(*id).to_string()).collect();
+        self.drop_packets(id, to, "")
+    }
+
+    /// From now on these other members cannot connect to a member. Its own connections still work.
+    pub fn close_peer_port(&self, id: u64, to: &[u64]) -> Result<()> {
+        self.drop_packets(id, to, &format!("tcp dport {PEER_PORT}"))
+    }
+
+    fn drop_packets(&self, id: u64, from: &[u64], condition: &str) -> Result<()> {
+        let from: Vec<String> = from.iter().map(|id| address(*id).to_string()).collect();
         let rules = format!(
             "table ip lab {{\n chain heard {{\n type filter hook input priority 0\n \
-             ip saddr {{ {} }} drop\n }}\n}}\n",
+             ip saddr {{ {} }} {condition} drop\n }}\n}}\n",
             from.join(", ")
         );
         shell(&format!("nsenter --net=/run/netns/{} nft -f - <<'RULES'\n{rules}RULES", place(id)))
@@ -197,7 +206,7 @@ pub fn address6(id: u64) -> Ipv6Addr {
     Ipv6Addr::new(0x2001, 0xdb8, 0xff, 0, 0, 0, 0, id as u16)
 }
 
-/// Where relay agent `number` (1 to 4) is.
+/// Where relay agent `number` (1 to 5) is.
 pub fn relay(number: u8) -> SocketAddrV4 {
     SocketAddrV4::new(Ipv4Addr::new(10, 16, 0, 1 + number), DHCP_PORT)
 }
