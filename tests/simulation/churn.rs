@@ -57,12 +57,7 @@ impl World {
             return;
         };
         match self.draws.below(12) {
-            0..=4 => {
-                trace!(self, "client {client} moves to another line");
-                self.clients[client].circuit ^= OTHER_LINE;
-                let now = self.now;
-                self.churn.iter_mut().for_each(|churn| _ = churn.moved_at.insert(client, now));
-            }
+            0..=4 => self.move_client(client),
             5..=9 => (0..5).for_each(|_| self.restart_client(me, client)),
             10 => (0..2).for_each(|_| {
                 let variant = self.draws.below(5);
@@ -71,6 +66,19 @@ impl World {
             }),
             _ => (0..2).for_each(|_| self.disturb()),
         }
+    }
+
+    /// Moves a client to another line, if the run has churn.
+    pub(crate) fn move_any_client(&mut self) {
+        let client = self.draws.below(self.clients.len());
+        self.move_client(client);
+    }
+
+    fn move_client(&mut self, client: usize) {
+        let Some(churn) = &mut self.churn else { return };
+        churn.moved_at.insert(client, self.now);
+        self.clients[client].circuit ^= OTHER_LINE;
+        trace!(self, "client {client} moves to another line");
     }
 
     fn restart_client(&mut self, me: usize, client: usize) {

@@ -185,7 +185,11 @@ impl World {
         if let Err(refusal) = &recorded {
             trace!(self, "the journal of member {me} refuses it: {refusal:?}");
         }
-        recorded.ok()?
+        let recorded = recorded.ok()??;
+        if let Some(requestor) = &mut self.requestor {
+            requestor.truth.note_record(&recorded.record, time.off_millis, now);
+        }
+        Some(recorded)
     }
 
     /// Chooses an address in one VPN as the allocator does: the reserved one, the one that the
@@ -314,6 +318,7 @@ impl World {
     pub(crate) fn configure(&mut self, me: usize, variant: usize) {
         let replaces_revision = self.nodes[me].table.globals().settings.revision;
         let mut settings = Box::new(settings(variant));
+        settings.leasequery = crate::leasequery::settings(self.has_ipv6);
         if self.has_ipv6 {
             settings.ipv6 = network::settings(variant % 5, self.valid_seconds());
         }

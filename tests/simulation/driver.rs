@@ -47,6 +47,9 @@ impl World {
         let now = self.now;
         let node = &mut self.nodes[me];
         node.turn += 1;
+        if let Some(requestor) = &mut self.requestor {
+            requestor.truth.note_turn(node, now);
+        }
         node.arrivals.note(node.log.len() as u64, node.clocks.boot(now));
         let applied_arrival = node.arrivals.of_applied(node.table.globals().applied_index);
         let (raft, disk) =
@@ -196,6 +199,9 @@ impl World {
         let records = journal.range(follows + 1..).take(len).map(|(_, record)| record.clone());
         let mut commands = self.nodes[me].journal.plan_ends(&self.nodes[me].table, now.lease);
         commands.extend(plan_merges(records.collect::<Vec<_>>(), follows, now));
+        if let Some(requestor) = &mut self.requestor {
+            requestor.truth.note_merge(&self.nodes[me], self.now);
+        }
         self.propose_as(me, Proposer::Member, commands, Waiter::Member(ticket));
     }
 

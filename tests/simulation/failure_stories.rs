@@ -253,6 +253,9 @@ impl World {
         self.nodes[me].set_back(&copy);
         self.oracle.journal_is_lost(me, self.nodes[me].disk.durable.journal_last);
         trace!(self, "the disk of member {me} is set back");
+        if let Some(requestor) = &mut self.requestor {
+            requestor.truth.note_reverted_disk(me);
+        }
         self.restart(me);
         for _ in 0..5 + self.draws.below(30) {
             self.serve_clients(me, 1);

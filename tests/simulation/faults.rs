@@ -14,7 +14,7 @@ use replication_member::{
 };
 use std::collections::BTreeSet;
 
-const DAY_MILLIS: i64 = 86_400_000;
+pub(crate) const DAY_MILLIS: i64 = 86_400_000;
 
 impl World {
     /// Causes one fault, or lets an operator act.
@@ -46,6 +46,23 @@ impl World {
     }
 
     pub(crate) fn crash(&mut self, me: usize, power: bool) {
+        self.stop(me, power);
+        if power {
+            let node = &mut self.nodes[me];
+            // The wall clock is wrong until its time service has set it. It is never behind by less
+            // than the time for which the machine was off, because only this clock measures that
+            // time (docs/develop/promises.md, "What is not proven").
+            let wrong = [0, 0, 0, -DAY_MILLIS, 40_000, DAY_MILLIS, 365 * DAY_MILLIS];
+            let offset = wrong[self.draws.below(wrong.len())];
+            let goes_back = node.clocks.wall_offset - offset;
+            if !(CLOCK_ERROR_MILLIS..DAY_MILLIS / 2).contains(&goes_back) {
+                node.clocks.set_wall(offset);
+            }
+        }
+    }
+
+    /// Ends the process, and leaves the wall clock as it is.
+    pub(crate) fn stop(&mut self, me: usize, power: bool) {
         trace!(self, "member {me} {}", if power { "loses power" } else { "is killed" });
         self.counts.crashes += 1;
         let now = self.now;
@@ -61,15 +78,6 @@ impl World {
             node.clocks.boot_id += 1;
             node.clocks.boot_origin = now;
             node.clocks.paused_millis = 0;
-            // The wall clock is wrong until its time service has set it. It is never behind by less
-            // than the time for which the machine was off, because only this clock measures that
-            // time (docs/develop/promises.md, "What is not proven").
-            let wrong = [0, 0, 0, -DAY_MILLIS, 40_000, DAY_MILLIS, 365 * DAY_MILLIS];
-            let offset = wrong[self.draws.below(wrong.len())];
-            let goes_back = node.clocks.wall_offset - offset;
-            if !(CLOCK_ERROR_MILLIS..DAY_MILLIS / 2).contains(&goes_back) {
-                node.clocks.set_wall(offset);
-            }
         } else {
             // The operating system still finishes the writes of a killed process.
             while let Some((_, write)) = node.disk.pending.pop_front() {
@@ -279,7 +287,7 @@ impl World {
         }
     }
 
-    fn add_learner(&mut self, me: usize, newcomer: usize, role: Role) {
+    pub(crate) fn add_learner(&mut self, me: usize, newcomer: usize, role: Role) {
         let Some(mut voters) = self.nodes[me].voters().cloned() else { return };
         voters.learners.insert(self.nodes[newcomer].id);
         self.enroll(me, newcomer, role);
@@ -453,6 +461,9 @@ impl World {
         let voters = Voters { sets: vec![BTreeSet::from([node.id])], learners: BTreeSet::new() };
         let node = &self.nodes[me];
         self.oracle.adopt(parent, lineage, me, |index| node.term_at(index));
+        if let Some(requestor) = &mut self.requestor {
+            requestor.truth.note_recovery(parent, lineage, lossy.is_some(), now);
+        }
         self.append_payload(me, Payload::Voters(voters));
         self.nodes[me].commit = self.nodes[me].log.len();
         self.nodes[me].durable = self.nodes[me].log.len();
@@ -574,6 +585,9 @@ impl World {
         let records: Vec<JournalRecord> = next.map(|(_, record)| record.clone()).collect();
         if records.is_empty() {
             return true;
+        }
+        if let Some(requestor) = &mut self.requestor {
+            requestor.truth.note_merge(&self.nodes[me], self.now);
         }
         self.propose(leader, plan_merges(records, receiver.merged_sequence, now));
         false

@@ -14,7 +14,9 @@
 //!   (clients.rs), also beyond their rate (beyond_rate.rs);
 //! - operators who change hosts and import leases (imports.rs);
 //! - in some runs, IPv6 prefixes whose length changes, and addresses that share keys (ipv6/);
-//! - in some runs, copies of messages, and clients that move and restart in loops (churn.rs).
+//! - in some runs, copies of messages, and clients that move and restart in loops (churn.rs);
+//! - in some runs, boots without contact, empty reinstalls and one-way firewalls (outages.rs);
+//! - requestors that ask and follow all servers by leasequery (leasequery/).
 //!
 //! The oracle (oracle.rs) has the true time and every reply. Each step is followed by a check of
 //! the invariants of section 6, for the addresses that it changed. At the end of a run all faults
@@ -55,9 +57,11 @@ mod images;
 mod imports;
 mod ipv6;
 mod leased;
+mod leasequery;
 mod long_stories;
 mod members;
 mod oracle;
+mod outages;
 mod packets;
 mod raft;
 mod service;
@@ -83,6 +87,8 @@ const STEPS_PER_IMPORT_STEP: u64 = 10;
 const BEYOND_RATE_ONE_IN: usize = 3;
 /// In runs with churn, the average number of steps between two moves, loops or repeated steps.
 const STEPS_PER_STIR: usize = 100;
+/// In runs with outages, the average number of random steps between two of them.
+const STEPS_PER_OUTAGE: usize = 60;
 /// How often a story is played in one run.
 const STORY_PLAYS: usize = 2;
 /// Steps after each story.
@@ -103,11 +109,14 @@ struct Run {
     has_ipv6: bool,
     /// True if messages are copied, and clients move and restart.
     has_churn: bool,
+    /// True if servers boot without contact, are reinstalled, or are cut off in one direction.
+    has_outages: bool,
 }
 
 impl Run {
     /// `SIMULATE_HOSTS=1` sets [`Run::has_hosts`], and `SIMULATE_PACKETS=1` [`Run::has_packets`].
     /// `SIMULATE_IPV6=1` sets [`Run::has_ipv6`], and `SIMULATE_CHURN=1` [`Run::has_churn`].
+    /// `SIMULATE_OUTAGES=1` sets [`Run::has_outages`].
     fn new(seed: u64, story: Option<Story>) -> Run {
         let is_set = |name| number(name, 0) == 1;
         Run {
@@ -123,11 +132,13 @@ impl Run {
                                 | Story6::ReleaseArrivesTwice
                                 | Story6::ReleaseArrivesAfterMerge
                         ) | Story::Device(_)
+                            | Story::Query(_)
                     )
                 ),
             has_ipv6: is_set("SIMULATE_IPV6")
-                || matches!(story, Some(Story::Ipv6(_) | Story::Device(_))),
+                || matches!(story, Some(Story::Ipv6(_) | Story::Device(_) | Story::Query(_))),
             has_churn: is_set("SIMULATE_CHURN"),
+            has_outages: is_set("SIMULATE_OUTAGES"),
         }
     }
 
@@ -139,6 +150,7 @@ impl Run {
         if self.has_ipv6 {
             world.begin_ipv6();
         }
+        world.begin_queries(self.seed);
         match self.story {
             Some(story) => {
                 for _ in 0..STORY_PLAYS {
@@ -154,6 +166,9 @@ impl Run {
                     world.deliver_copies();
                     if self.has_churn && world.draws.one_in(STEPS_PER_STIR) {
                         world.stir();
+                    }
+                    if self.has_outages && world.draws.one_in(STEPS_PER_OUTAGE) {
+                        world.cause_any_outage();
                     }
                     if self.has_hosts && world.steps.is_multiple_of(STEPS_PER_HOST_CHANGE) {
                         world.change_any_hosts();
@@ -178,7 +193,7 @@ impl Run {
         let traced = self.play(true);
         let trace = traced.trace.as_deref().unwrap_or_default();
         let tail = trace[trace.len().saturating_sub(TAIL_LEN)..].join("\n");
-        let Run { seed, story, has_hosts, has_packets, has_ipv6, has_churn } = self;
+        let Run { seed, story, has_hosts, has_packets, has_ipv6, has_churn, has_outages } = self;
         let story = story.map(Story::name);
         let mut named =
             story.as_ref().map_or(String::new(), |story| format!("SIMULATE_STORY={story} "));
@@ -194,7 +209,11 @@ impl Run {
         if has_churn {
             named.push_str("SIMULATE_CHURN=1 ");
         }
-        let with = VARIANTS.into_iter().zip([has_hosts, has_packets, has_ipv6, has_churn]);
+        if has_outages {
+            named.push_str("SIMULATE_OUTAGES=1 ");
+        }
+        let with =
+            VARIANTS.into_iter().zip([has_hosts, has_packets, has_ipv6, has_churn, has_outages]);
         let with =
             String::from_iter(with.filter(|(_, has)| *has).flat_map(|(name, _)| [" +", name]));
         Err(format!(
@@ -210,7 +229,7 @@ impl Run {
     fn parse(line: &str) -> Option<Run> {
         let mut words = line.split(" +");
         let (line, with) = (words.next()?, Vec::from_iter(words));
-        let [has_hosts, has_packets, has_ipv6, has_churn] =
+        let [has_hosts, has_packets, has_ipv6, has_churn, has_outages] =
             VARIANTS.map(|name| with.contains(&name));
         let (story, seed) = match line.split_once(' ') {
             Some((name, seed)) => (Some(Story::named(name)?), seed),
@@ -223,12 +242,13 @@ impl Run {
             has_packets,
             has_ipv6,
             has_churn,
+            has_outages,
         })
     }
 }
 
 /// The names of the variants of a [`Run`] in seeds.txt.
-const VARIANTS: [&str; 4] = ["hosts", "packets", "ipv6", "churn"];
+const VARIANTS: [&str; 5] = ["hosts", "packets", "ipv6", "churn", "outages"];
 
 /// The sizes for `make test`. `make simulate` starts with the same seeds, and goes much further.
 const STEPS: u64 = 1_000_000;
@@ -362,6 +382,7 @@ fn every_invariant_holds_with_both_families() {
         has_packets: seed % 2 == 0,
         has_ipv6: true,
         has_churn: false,
+        has_outages: false,
     };
     let runs = (first..).map(|seed| run(seed, None));
     let counts = run_all(runs, number("SIMULATE_STEPS", STEPS) / 2);
@@ -382,10 +403,28 @@ fn every_invariant_holds_under_churn() {
         has_packets: seed % 3 != 0,
         has_ipv6: true,
         has_churn: true,
+        has_outages: false,
     };
     let runs = (number("SIMULATE_FIRST", 1)..).map(run);
     let counts = run_all(runs, number("SIMULATE_STEPS", STEPS) / 4);
     assert!(counts.copies > 0 && counts.lines > 0, "{counts:?}");
+}
+
+/// Both families and moving clients, while servers have old data or none.
+#[test]
+fn every_invariant_holds_during_outages() {
+    let run = |seed| Run {
+        seed,
+        story: None,
+        has_hosts: false,
+        has_packets: seed % 3 != 0,
+        has_ipv6: true,
+        has_churn: true,
+        has_outages: true,
+    };
+    let runs = (number("SIMULATE_FIRST", 1)..).map(run);
+    let Counts { queries, .. } = run_all(runs, number("SIMULATE_STEPS", STEPS) / 4);
+    assert!(queries.ages > 0 && queries.right > 0 && queries.followed > 0, "{queries:?}");
 }
 
 /// `SIMULATE_FIRST` sets the first seed, and `SIMULATE_STORY_SEEDS` the number of seeds for each

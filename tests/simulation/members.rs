@@ -19,6 +19,7 @@ use replication_member::{
     Standing, Start, Ticket, Undecided,
 };
 use server_rules::Offers;
+use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
@@ -55,6 +56,8 @@ pub(crate) enum Payload {
 pub(crate) struct Entry {
     pub(crate) term: u64,
     pub(crate) payload: Payload,
+    /// True time at which it was written. The first member that applies it takes this.
+    pub(crate) written_at: Cell<Option<i64>>,
 }
 
 /// The commands of one proposal.
@@ -127,6 +130,8 @@ pub(crate) struct Node {
 
     // The process.
     pub(crate) up: bool,
+    /// True time at which the process started.
+    pub(crate) started_at: i64,
     pub(crate) destroyed: bool,
     /// True if the process is down and its host refuses connections.
     pub(crate) refuses: bool,
@@ -234,6 +239,7 @@ impl Node {
             image_ghosts: Vec::new(),
             purged: 0,
             up: true,
+            started_at: now,
             refuses: false,
             received_at: [now; MEMBERS_LEN_MAX],
             has_left_raft: false,
@@ -277,6 +283,7 @@ impl Node {
         self.offers = Offers::default();
         self.replies.clear();
         self.has_left_raft = false;
+        self.started_at = now;
     }
 
     pub(crate) fn boot(&self, now: i64) -> BootTime {
@@ -286,6 +293,11 @@ impl Node {
     pub(crate) fn promise_time(&self, now: i64) -> replication_member::PromiseTime {
         let applied = self.table.globals().log_time;
         self.standing.promise_time(self.clocks.boot(now), self.clocks.wall(now), applied)
+    }
+
+    pub(crate) fn knowledge(&self, now: i64) -> replication_member::Knowledge {
+        let applied = self.table.globals().log_time;
+        self.standing.knowledge(self.clocks.boot(now), self.clocks.wall(now), applied)
     }
 
     /// True if the machine was off or paused since the member's last contact.

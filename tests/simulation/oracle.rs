@@ -109,7 +109,7 @@ pub(crate) fn position_of(address: Leased) -> usize {
     VPNS.iter().position(of).expect("there are no other VPNs here")
 }
 
-fn number_of(address: Leased) -> usize {
+pub(crate) fn number_of(address: Leased) -> usize {
     let within = match address {
         Leased::V4(address) => usize::from(address.ip.octets()[3]),
         Leased::V6(lease) => network::number_of(lease),

@@ -80,11 +80,7 @@ impl Node {
             me,
             mode: self.standing_now(now).1,
             now: self.promise_time(now).lease.max(view.globals().log_time.at),
-            knowledge: self.standing.knowledge(
-                self.clocks.boot(now),
-                self.clocks.wall(now),
-                view.globals().log_time,
-            ),
+            knowledge: self.knowledge(now),
             is_unconfirmed: self.standing.is_unconfirmed,
             is_late: false,
             // Otherwise most requests of a run would be left to a server that never gets them.

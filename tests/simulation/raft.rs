@@ -79,7 +79,8 @@ impl World {
     pub(crate) fn form(&mut self, len: usize) {
         let voters = (1..=len as u64).map(MemberId).collect();
         let voters = Voters { sets: vec![voters], learners: Default::default() };
-        let entry = Rc::new(Entry { term: 1, payload: Payload::Voters(voters) });
+        let entry =
+            Rc::new(Entry { term: 1, payload: Payload::Voters(voters), written_at: None.into() });
         for position in 0..len {
             let node = &mut self.nodes[position];
             node.term = 1;
@@ -178,6 +179,9 @@ impl World {
         }
         let at = node.standing.clock.lease(boot, node.table.globals().log_time);
         let log_time = LogTime { at, wall };
+        if let Some(requestor) = &mut self.requestor {
+            requestor.truth.note_entry(node, self.now);
+        }
         self.append_payload(me, Payload::Batch(Batch { log_time, proposals }));
     }
 
@@ -186,7 +190,7 @@ impl World {
         let now = self.now;
         let node = &mut self.nodes[me];
         let term = node.term;
-        node.log.push(Rc::new(Entry { term, payload }));
+        node.log.push(Rc::new(Entry { term, payload, written_at: Some(now).into() }));
         node.log_grew(now);
     }
 
@@ -550,6 +554,12 @@ impl World {
         }
         let lineage = member.lineage;
         if let Payload::Batch(batch) = &entry.payload {
+            if let Some((requestor, at)) = self.requestor.as_mut().zip(entry.written_at.take()) {
+                let commands = batch.proposals.iter().flat_map(|proposal| &proposal.commands);
+                for (command, outcome) in commands.zip(outcomes.iter().flatten()) {
+                    requestor.truth.note_command(member, command, outcome, at);
+                }
+            }
             for (proposal, outcomes) in batch.proposals.iter().zip(outcomes) {
                 self.proposal_applied(me, index, proposal, outcomes);
             }

@@ -10,6 +10,7 @@
 
 use crate::devices::DeviceStory;
 use crate::ipv6::stories::Story6;
+use crate::leasequery::stories::QueryStory;
 use crate::oracle::{ADDRESSES_LEN, HOSTS_LEN, address_of};
 use crate::raft::Message;
 use crate::world::{World, trace};
@@ -115,6 +116,8 @@ pub(crate) enum Story {
     Ipv6(Story6),
     /// A story with its own configuration, which is never part of a random run.
     Device(DeviceStory),
+    /// A story for the requestors, which is never part of a random run.
+    Query(QueryStory),
 }
 
 impl Story {
@@ -168,7 +171,8 @@ impl Story {
     /// The stories of both families.
     pub(crate) fn with_ipv6() -> impl Iterator<Item = Story> {
         let ipv6 = Story6::ALL.into_iter().map(Story::Ipv6);
-        Story::ALL.into_iter().chain(ipv6).chain(DeviceStory::ALL.map(Story::Device))
+        let queries = QueryStory::ALL.map(Story::Query);
+        Story::ALL.into_iter().chain(ipv6).chain(DeviceStory::ALL.map(Story::Device)).chain(queries)
     }
 
     /// The name in `SIMULATE_STORY` and in seeds.txt.
@@ -176,6 +180,7 @@ impl Story {
         match self {
             Story::Ipv6(story) => format!("{story:?}"),
             Story::Device(story) => format!("{story:?}"),
+            Story::Query(story) => format!("{story:?}"),
             _ => format!("{self:?}"),
         }
     }
@@ -240,6 +245,7 @@ impl World {
             Story::PoolsChange => self.pools_change(),
             Story::Ipv6(story) => self.play_story6(story),
             Story::Device(story) => self.play_device_story(story),
+            Story::Query(story) => self.play_query_story(story),
         };
         trace!(
             self,

@@ -13,7 +13,7 @@ const CONVERGE_SECONDS: usize = 400;
 
 impl Node {
     /// True if this record has left the journal, and a restart has taken back the entry that merged it.
-    fn has_only_in_log(&self, sequence: u64) -> bool {
+    pub(crate) fn has_only_in_log(&self, sequence: u64) -> bool {
         let is_merge = |command: &Command| matches!(command, Command::Merge(it) if it.record.member == self.id && it.record.sequence == sequence);
         let mut unapplied = self.log.iter().skip(self.applied);
         !self.disk.durable.journal.contains_key(&sequence)
@@ -55,6 +55,7 @@ impl World {
             996 if self.purges => self.purge_any(),
             _ => self.deliver_late(),
         }
+        self.query_if_due();
     }
 
     /// Delivers a proposal that a connection has delayed for long.
@@ -206,6 +207,7 @@ impl World {
                 self.deliver_all();
                 self.awake().into_iter().for_each(|me| self.sync(me));
             }
+            self.query_if_due();
         }
     }
 
@@ -222,16 +224,15 @@ impl World {
         }
     }
 
-    /// Checks invariant 6 for one address.
+    /// Checks invariant 6 for one address, by the lease clock and without messages. This covers the
+    /// formats in which the requestor (leasequery/) does not run.
     fn check_replies(&mut self) {
         let number = self.any_number();
         let Some(promise) = self.oracle.newest(number, self.now).cloned() else { return };
         if self.oracle.falsely_asserted || !self.nodes[promise.promised_by].awake(self.now) {
             return;
         }
-        // A reply says how long ago the last transaction was, by the lease clock of its member.
-        // After a pause of the machine, that clock is late until the member has caught up
-        // (docs/develop/promises.md, "What is not proven").
+        // After a pause of the machine, its lease clock is late until the member has caught up.
         let mut newest: Option<((bool, i64), replication_ledger::Binding)> = None;
         for me in self.awake() {
             let Some(shown) = self.shown(me, number) else { continue };
@@ -450,6 +451,7 @@ impl World {
         self.check(checked);
         self.check_history(leader, &voters);
         self.check_lines(leader, &voters);
+        self.check_followers(leader);
         for client in 0..self.clients.len() {
             (0..self.positions_len()).for_each(|vpn| self.check_served(client, vpn));
         }

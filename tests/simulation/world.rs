@@ -7,6 +7,7 @@ use crate::draws::Draws;
 use crate::imports::PendingImport;
 use crate::ipv6::POSITIONS_LEN;
 use crate::leased::{Leased, mac_of};
+use crate::leasequery::{QueryCounts, Requestor};
 use crate::members::{Clocks, MEMBERS_LEN_MAX, Node};
 use crate::oracle::{HOSTS_LEN, Oracle};
 use crate::packets::Packets;
@@ -19,8 +20,8 @@ pub(crate) const PROPOSAL_TIMEOUT_MILLIS: i64 = limits::PROPOSAL_TIMEOUT_MILLIS;
 pub(crate) const MCLT_SECONDS: u32 = 60;
 pub(crate) const MARGIN_SECONDS: u32 = 10;
 pub(crate) const LEASE_SECONDS: u32 = 150;
-/// True time at the start, in milliseconds.
-pub(crate) const START_MILLIS: i64 = 1_000_000_000;
+/// True time at the start, in milliseconds since 1970. DHCPv6 has no times before the year 2000.
+pub(crate) const START_MILLIS: i64 = 1_681_000_000_000;
 const UNDER_WAY_LEN_MAX: usize = 48;
 
 /// A message between two members.
@@ -94,6 +95,8 @@ pub(crate) struct World {
     /// True if members purge log entries that their images have.
     pub(crate) purges: bool,
     pub(crate) oracle: Oracle,
+    /// `None` if the format of the cluster is too old for true times in leasequeries.
+    pub(crate) requestor: Option<Box<Requestor>>,
     pub(crate) failure: Option<String>,
     pub(crate) steps: u64,
     pub(crate) healed: bool,
@@ -105,7 +108,7 @@ pub(crate) struct World {
 }
 
 /// Counts of the events in a run. They show that every kind of event occurs.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Counts {
     pub(crate) entries: u64,
     pub(crate) elections: u64,
@@ -141,6 +144,8 @@ pub(crate) struct Counts {
     /// Requests at members in quorum, sole, isolated and silent mode.
     pub(crate) requests: [u64; 4],
     pub(crate) chosen: u64,
+    pub(crate) reinstalls: u64,
+    pub(crate) queries: QueryCounts,
 }
 
 /// Adds a line to the trace, if the run has one.
@@ -199,6 +204,7 @@ impl World {
             imports: Vec::new(),
             purges: draws.one_in(2),
             oracle: Oracle::new(),
+            requestor: None,
             failure: None,
             steps: 0,
             healed: false,
@@ -355,6 +361,8 @@ impl Counts {
         self.histories += other.histories;
         self.served += other.served;
         self.chosen += other.chosen;
+        self.reinstalls += other.reinstalls;
+        self.queries.add(&other.queries);
         for (sum, more) in self.requests.iter_mut().zip(other.requests) {
             *sum += more;
         }

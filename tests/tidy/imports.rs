@@ -105,7 +105,13 @@ const OURS: &[(&str, &[&str])] = &[
     ("tests", &[]),
     (
         "tests-simulation",
-        &["replication-ledger", "replication-member", "server-rules", "server-wire"],
+        &[
+            "replication-ledger",
+            "replication-member",
+            "server-requestor",
+            "server-rules",
+            "server-wire",
+        ],
     ),
 ];
 

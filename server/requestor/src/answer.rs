@@ -318,7 +318,7 @@ impl ServerClock {
 
     /// True if the latest base-time does not fit the first: a clock has stopped or jumped, or the
     /// message was delayed.
-    pub(super) fn has_shifted(self) -> bool {
+    pub fn has_shifted(self) -> bool {
         self.first_ahead
             .is_some_and(|first| (self.latest_ahead - first).abs() > SKEW_IGNORED_SECONDS)
     }

@@ -1,0 +1,325 @@
+//! Compares the replies of all running servers with the truth (invariant 6).
+//!
+//! - Each age is the real time since a transaction.
+//! - A server that serves clients answers completely. One that may lack a lease does not deny it.
+//! - The reconciled record names the client and the line of the newest promise.
+
+use super::excuses::Excuse;
+use super::family::{Answer, Family, Report, last};
+use super::truth::{Transaction, Truth};
+use crate::leased::{Leased, device};
+use crate::oracle::{CLOCK_ERROR_MILLIS, Promise, Proof, number_of};
+use crate::world::{World, trace};
+use replication_ledger::{BindingState, LedgerView};
+use server_requestor::Reconciler;
+use std::rc::Rc;
+
+/// Whole seconds, and the small errors of wall clocks, may change an age or an order by so much.
+const TOLERANCE_MILLIS: i64 = CLOCK_ERROR_MILLIS;
+
+/// A wrong answer: its description, and the excuse for it if there is one.
+pub(super) type Wrong = (String, Option<Excuse>);
+
+impl World {
+    // proves [AV-I6]
+    /// Judges the replies to a query for these leases. `has_end_times` if they can have the time of
+    /// a release.
+    pub(super) fn judge<F: Family>(
+        &mut self,
+        truth: &Truth,
+        answers: &[Answer<F>],
+        leases: &[Leased],
+        has_end_times: bool,
+    ) {
+        let mut reconciler = Reconciler::new(false);
+        for answer in answers {
+            let reports: Vec<Report> = answer.records.iter().map(F::report).collect();
+            for report in reports.iter().filter(|report| report.is_active) {
+                let judged = self.judge_age(truth, report);
+                self.counts.queries.ages += u64::from(judged.is_ok());
+                self.conclude(judged);
+            }
+            self.judge_completeness(truth, answer);
+            for lease in leases {
+                let mut own = reports.iter().filter(|report| report.lease.overlaps(*lease));
+                if own.next().map_or(answer.is_complete, |report| !report.is_active) {
+                    self.conclude(self.judge_denial(truth, answer.server, *lease));
+                }
+            }
+            answer.records.iter().for_each(|record| _ = reconciler.add(record.clone()));
+        }
+        let winners: Vec<Report> = reconciler.iter().map(|known| F::report(&known.best)).collect();
+        for lease in leases {
+            let winner = winners.iter().find(|winner| winner.lease == *lease);
+            let judged = match self.running_promise(*lease) {
+                Some(promise) => self.judge_winner(truth, *lease, promise, winner),
+                None => {
+                    winner.map_or(Ok(()), |winner| self.judge_end(truth, winner, has_end_times))
+                }
+            };
+            self.counts.queries.right += u64::from(judged.is_ok());
+            self.conclude(judged);
+        }
+    }
+
+    pub(super) fn conclude(&mut self, judged: Result<(), Wrong>) {
+        match judged {
+            Ok(()) => {}
+            Err((why, None)) => self.fail(why),
+            Err((why, Some(excuse))) => {
+                trace!(self, "{excuse:?} excuses that {why}");
+                *self.counts.queries.excused.entry(excuse).or_default() += 1;
+            }
+        }
+    }
+
+    /// Returns the newest promise of a lease, unless it is about to end or an operator has ended it.
+    pub(super) fn running_promise(&self, lease: Leased) -> Option<&Promise> {
+        let promise = self.oracle.newest(number_of(lease), 0)?;
+        let mut bindings = self.nodes.iter().filter_map(|node| lease.binding(&node.table));
+        let is_revoked = bindings.any(|binding| {
+            matches!(binding.state, BindingState::Reset | BindingState::Declined)
+                && device(&binding.client, &binding.hardware) == promise.client
+        });
+        (promise.over > self.now + TOLERANCE_MILLIS && !is_revoked).then_some(promise)
+    }
+
+    // proves [AV-T1]
+    fn judge_age(&self, truth: &Truth, report: &Report) -> Result<(), Wrong> {
+        let node = &self.nodes[report.server];
+        // A hand-over gives entries and records new numbers.
+        let is_known = |source: &&Transaction| self.lineages > 0 || node.knows(source.proof);
+        let sources = || truth.of_client(report.lease, report.client).filter(is_known);
+        let reported = self.now - report.age.expect("a lease has a last transaction");
+        if sources().any(|source| (reported - source.at).abs() <= TOLERANCE_MILLIS) {
+            return Ok(());
+        }
+        let own =
+            sources().filter(|source| source.lease == report.lease && node.knows(source.proof));
+        let newest = own.map(|source| source.at).max();
+        let since = newest.or(sources().map(|source| source.at).min()).unwrap_or(self.now);
+        let is_early = |source: &Transaction| {
+            (0..=TOLERANCE_MILLIS + truth.record_outage(source.lease))
+                .contains(&(source.at - reported))
+        };
+        let is_delayed = |source: &Transaction| {
+            (0..=TOLERANCE_MILLIS + truth.merge_delay(source.lease))
+                .contains(&(reported - source.at))
+        };
+        let excuse = if truth.was_clock_wrong(report.server, since) {
+            Some(Excuse::AgeByWrongClock)
+        } else if sources().any(is_early) {
+            Some(Excuse::OutageWithinRecord)
+        } else {
+            sources().any(is_delayed).then_some(Excuse::DelayedMerge)
+        };
+        let ages =
+            Vec::from_iter(sources().take(3).map(|source| (self.now - source.at, source.proof)));
+        let clocks = (&node.table.globals().wall_clock, node.knowledge(self.now).now);
+        let delay = truth.merge_delay(report.lease);
+        Err((
+            format!(
+                "an age is wrong: {report:?}\n  true ages {ages:?}, merge delay {delay}\n  {clocks:?}"
+            ),
+            excuse,
+        ))
+    }
+
+    /// Ordinary failover must not cost answers. Only a lossy recovery lets a server that serves
+    /// clients withhold one.
+    fn judge_completeness<F: Family>(&mut self, truth: &Truth, answer: &Answer<F>) {
+        let Answer { server, is_complete, .. } = *answer;
+        let node = &self.nodes[server];
+        let mode = node.standing_now(self.now).1;
+        // A restart may take back the configuration that permits the requestor.
+        let is_permitted = node.table.globals().settings.leasequery.permits_source(F::REQUESTOR);
+        if !is_complete
+            && is_permitted
+            && mode.serves()
+            && truth.lossy_recovery(node.lineage).is_none()
+        {
+            self.fail(format!("member {server} gives no complete answer in mode {mode}"));
+        }
+        self.counts.queries.incomplete += u64::from(!is_complete);
+    }
+
+    // proves [AV-S7]
+    /// Judges a reply that says that no client has this lease. A server that serves clients may say
+    /// so while it lags or is cut off, because the requestor also asks the others.
+    fn judge_denial(&self, truth: &Truth, server: usize, lease: Leased) -> Result<(), Wrong> {
+        let Some(promise) = self.running_promise(lease) else { return Ok(()) };
+        let node = &self.nodes[server];
+        let mode = node.standing_now(self.now).1;
+        let recovered_at = truth.lossy_recovery(node.lineage);
+        let is_lost = promise.lineage != node.lineage && recovered_at >= Some(promise.acked_at);
+        if truth.is_serving(node, self.now) && !is_lost {
+            return Ok(());
+        }
+        let mut known = truth.of(lease).filter(|known| node.knows(known.proof));
+        let excuse = match recovered_at.filter(|_| is_lost) {
+            // The address has had another client since the recovery, whose lease has ended.
+            Some(at) => known.any(|known| known.at >= at).then_some(Excuse::LostInRecovery),
+            // The release in its own journal is the last that it has heard of the address.
+            None => known
+                .next()
+                .filter(|last| {
+                    !last.is_grant
+                        && matches!(last.proof, Proof::Record { member, .. } if member == server)
+                })
+                .map(|_| Excuse::ServerNotAsked),
+        };
+        Err((format!("member {server} denies {lease} in mode {mode}: {promise:?}"), excuse))
+    }
+
+    /// Judges the reconciled record of a lease whose promise runs.
+    pub(super) fn judge_winner(
+        &self,
+        truth: &Truth,
+        lease: Leased,
+        promise: &Promise,
+        winner: Option<&Report>,
+    ) -> Result<(), Wrong> {
+        let client = last(promise.client.octets());
+        // A repeated lease (AV-Q10) has no transaction of its own.
+        let grants = truth.of(lease).filter(|grant| grant.is_grant && grant.client == client);
+        let (before, since) =
+            grants.map(|grant| grant.at).partition::<Vec<_>, _>(|at| *at < promise.requested_at);
+        let granted_at = since.into_iter().filter(|at| *at <= promise.acked_at).min();
+        let granted_at = granted_at.or(before.into_iter().max()).unwrap_or(promise.requested_at);
+        let active = winner.filter(|winner| winner.is_active);
+        let sources = || {
+            let grants = active.into_iter().flat_map(|winner| truth.grants(lease, winner.client));
+            grants.filter(|grant| {
+                grant.line.is_none() || grant.line == active.and_then(|winner| winner.line)
+            })
+        };
+        let is_own = active.is_some_and(|winner| winner.client == client);
+        if is_own && sources().any(|grant| grant.at >= granted_at) {
+            return Ok(());
+        }
+        let why = format!("the reconciled answer for {lease} is {winner:?}, but {promise:?}");
+        let mut knowing = self.running_servers();
+        knowing.retain(|me| self.knows_promise(*me, lease, promise));
+        // The transactions that may have been taken for newer ones.
+        let rivals = || {
+            sources()
+                .chain(truth.of(lease).filter(|rival| rival.at < granted_at || !rival.is_grant))
+        };
+        let gap = rivals().map(|rival| (granted_at - rival.at).abs()).min().unwrap_or(i64::MAX);
+        let oldest = rivals().map(|rival| rival.at).filter(|at| *at < granted_at).max();
+        let since = oldest.unwrap_or(granted_at);
+        let mut compared = knowing.iter().copied().chain(winner.map(|winner| winner.server));
+        let maker = &self.nodes[promise.promised_by];
+        let excuse = if knowing.is_empty() && truth.is_reverted(promise.promised_by) {
+            Some(Excuse::LostInRecovery)
+        } else if knowing.is_empty() && !maker.awake(self.now) {
+            Some(Excuse::ServerNotAsked)
+        } else if knowing.is_empty() {
+            let is_behind = maker.started_at >= promise.acked_at && maker.applied < maker.log.len();
+            is_behind.then_some(Excuse::UnappliedAfterRestart)
+        } else if knowing.iter().any(|me| self.has_expired_in_journal(*me, lease)) {
+            Some(Excuse::JournalRecordEndsEarly)
+        } else if self.oracle.falsely_asserted && self.is_disputed(truth, lease, promise) {
+            Some(Excuse::FalsePartnerDown)
+        } else if winner.is_none() && lease.ipv4().is_some() {
+            None
+        } else if gap <= TOLERANCE_MILLIS {
+            Some(Excuse::TooClose)
+        } else if compared.any(|server| truth.was_clock_wrong(server, since)) {
+            Some(Excuse::OrderByWrongClock)
+        } else if gap <= TOLERANCE_MILLIS + truth.record_outage(lease) {
+            Some(Excuse::OutageWithinRecord)
+        } else {
+            (gap <= TOLERANCE_MILLIS + truth.merge_delay(lease)).then_some(Excuse::DelayedMerge)
+        };
+        Err((format!("{why}, which {knowing:?} know"), excuse))
+    }
+
+    /// True if a member has this promise, and the configuration that permits queries for it.
+    pub(super) fn knows_promise(&self, me: usize, lease: Leased, promise: &Promise) -> bool {
+        let node = &self.nodes[me];
+        let settings = &node.table.globals().settings.leasequery;
+        let is_permitted = match lease {
+            Leased::V4(_) => settings.permits(super::ADDRESS),
+            Leased::V6(_) => settings.permits6(super::ADDRESS6),
+        };
+        // Two lineages may have different entries with the same index and term.
+        let has_entry = || match promise.proof {
+            Proof::Entry { index, .. } => {
+                let own = self.nodes[promise.promised_by].log.get(index - 1);
+                own.zip(node.log.get(index - 1)).is_some_and(|(one, other)| Rc::ptr_eq(one, other))
+            }
+            Proof::Record { .. } => true,
+        };
+        is_permitted
+            && node.knows(promise.proof)
+            && (node.lineage == promise.lineage || has_entry())
+    }
+
+    fn has_expired_in_journal(&self, me: usize, lease: Leased) -> bool {
+        let node = &self.nodes[me];
+        let view = node.journal.view(&node.table);
+        lease.binding(&view).is_some_and(|binding| {
+            view.journal_offsets(binding).is_some()
+                && binding.state == BindingState::Active
+                && binding.until <= node.promise_time(self.now).lease
+        })
+    }
+
+    /// True if this lease, or one that overlaps it, was also granted to another client.
+    fn is_disputed(&self, truth: &Truth, lease: Leased, promise: &Promise) -> bool {
+        let rivals = self.leases_in_use(truth, lease.ipv6().is_some());
+        let mut grants = rivals
+            .into_iter()
+            .filter(|rival| rival.overlaps(lease))
+            .flat_map(|rival| truth.of(rival));
+        grants.any(|grant| grant.client != last(promise.client.octets()))
+    }
+
+    /// Judges the reconciled record of a lease that no client has. It may be active until it expires,
+    /// unless a running server has recorded its release.
+    pub(super) fn judge_end(
+        &self,
+        truth: &Truth,
+        winner: &Report,
+        has_end_times: bool,
+    ) -> Result<(), Wrong> {
+        let newest = truth.of(winner.lease).max_by_key(|newest| (newest.at, newest.is_grant));
+        let Some(end) = newest.filter(|newest| winner.is_active && !newest.is_grant) else {
+            return Ok(());
+        };
+        let has_ended = |me: &usize| {
+            let node = &self.nodes[*me];
+            let view = node.journal.view(&node.table);
+            let state = winner.lease.binding(&view).map(|binding| binding.state);
+            node.standing_now(self.now).1.serves()
+                && node.knows(end.proof)
+                && winner.lease.is_in_pool(&view)
+                // The host that was found at a declined address may have a lease that was lost.
+ && !(state == Some(BindingState::Declined) && truth.lossy_recovery(node.lineage).is_some())
+                && state.is_some_and(|state| state != BindingState::Active)
+        };
+        let Some(server) = self.running_servers().into_iter().find(has_ended) else {
+            return Ok(());
+        };
+        let grants = truth.grants(winner.lease, winner.client);
+        let known = grants.filter(|grant| self.nodes[winner.server].knows(grant.proof));
+        let granted_at = known.map(|grant| grant.at).max().unwrap_or(0);
+        let excuse = if !has_end_times {
+            Some(Excuse::ReleaseHasNoTime)
+        } else if end.at - granted_at <= TOLERANCE_MILLIS {
+            Some(Excuse::TooClose)
+        } else if [server, winner.server].iter().any(|me| truth.was_clock_wrong(*me, granted_at)) {
+            Some(Excuse::OrderByWrongClock)
+        } else if end.at - granted_at <= TOLERANCE_MILLIS + truth.record_outage(winner.lease) {
+            Some(Excuse::OutageWithinRecord)
+        } else {
+            let delay = truth.merge_delay(winner.lease);
+            (end.at - granted_at <= TOLERANCE_MILLIS + delay).then_some(Excuse::DelayedMerge)
+        };
+        Err((
+            format!("the reconciled answer is {winner:?}, but member {server} has {end:?}"),
+            excuse,
+        ))
+    }
+}
