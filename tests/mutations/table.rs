@@ -1038,4 +1038,32 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         by: "if is_outdated && false {",
         noticed: Noticed::Test(&["--package", "server-relay", "restored_server_does_not_bring"]),
     },
+    Mutation {
+        name: "EmptyPartnerIsSign",
+        breaks: "AV-I7: a reinstalled partner stops the intact server",
+        file: "replication/raft/src/error.rs",
+        text: "error if error.came_from_empty_member() => false,",
+        by: "error if error.came_from_empty_member() => true,",
+        noticed: Noticed::Test(&[
+            "--package",
+            "replication-raft",
+            "--test",
+            "simulated",
+            "only_a_partner_with_a_cluster",
+        ]),
+    },
+    Mutation {
+        name: "MergeWithoutDeadline",
+        breaks: "AV-N2: a server that cannot reach the leader stays silent",
+        file: "replication/member/src/member/phases.rs",
+        text: "Phase::Merging if self.is_overdue(self.merge.moved_at, facts, globals) => {",
+        by: "Phase::Merging if self.is_overdue(facts.boot, facts, globals) => {",
+        noticed: Noticed::Test(&[
+            "--package",
+            "replication-raft",
+            "--test",
+            "simulated",
+            "a_server_behind_a_one_way_firewall",
+        ]),
+    },
 ];

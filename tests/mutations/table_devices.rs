@@ -179,4 +179,28 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         by: ".filter(|_| false)",
         noticed: Noticed::Story("ModemIsShared"),
     },
+    Mutation {
+        name: "TransferHidesDuplicate",
+        breaks: "AV-W4: the renewal of a displaced identity is no conflict",
+        file: "replication/ledger/src/apply/transfer.rs",
+        text: ".filter(|_| is_shared)",
+        by: ".filter(|_| is_shared && false)",
+        noticed: Noticed::Story("Ipv4MacIsShared"),
+    },
+    Mutation {
+        name: "ConflictIsTransferred",
+        breaks: "AV-W4: a lease with an open conflict is transferred",
+        file: "replication/ledger/src/apply/transfer.rs",
+        text: "view.globals().has_open_conflict(claim.address)",
+        by: "false",
+        noticed: Noticed::Test(&["--package", "server-rules", "a_conflict_suspends_transfers"]),
+    },
+    Mutation {
+        name: "MergeHidesDuplicate",
+        breaks: "AV-W4: a renewal at an isolated server after the transfer is no conflict",
+        file: "replication/ledger/src/apply/merge/transfers.rs",
+        text: "&& both_run {",
+        by: "&& both_run && false {",
+        noticed: Noticed::Test(&["--package", "server-rules", "a_merge_shows_a_renewal"]),
+    },
 ];
