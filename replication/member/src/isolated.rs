@@ -80,7 +80,10 @@ impl Isolated {
     pub fn update(&mut self, applied: &impl LedgerView, journal: &Journal, narrowing: Narrowing) {
         let globals = applied.globals();
         self.narrowing = narrowing;
-        if self.globals.settings.revision != globals.settings.revision {
+        // [AV-I6] A lossy recovery changes what the member may deny.
+        if self.globals.settings.revision != globals.settings.revision
+            || self.globals.assertion != globals.assertion
+        {
             self.globals = globals.clone();
         }
         if self.globals.spaces.iter().len() != globals.spaces.iter().len() {

@@ -323,6 +323,19 @@ fn an_address_has_one_record_with_the_latest_end_that_its_client_was_told() {
     assert_eq!(follows.collect::<Vec<_>>(), [(0, 2, false), (2, 9, false)]);
 }
 
+// proves [AV-I6]
+#[test]
+fn a_lossy_recovery_that_arrives_during_the_isolation_is_a_gap() {
+    let mut member = IsolatedMember::new(&[], vec![]);
+    let (index, log_time) = (member.table.globals().applied_index + 1, LogTime::of(at(5).lease));
+    let commands = vec![Command::AssertLostEntries];
+    let proposals = vec![Proposal { member: B, session: Session(1), sequence: 99, commands }];
+    apply(&mut member.table, index, Batch { log_time, proposals });
+    member.isolated.update(&member.table, &member.journal, Narrowing::default());
+    let gaps = crate::Knowledge::complete(at(6).lease).gaps(member.view().globals(), false);
+    assert!(gaps.may_lack_leases());
+}
+
 // proves [AV-T4]
 #[test]
 fn a_journal_record_keeps_its_time_across_a_reboot() {
