@@ -4,7 +4,7 @@ mod holdings;
 mod prefixes;
 mod transfers;
 
-use self::holdings::Span;
+use self::holdings::{Span, TOLERANCE_MILLIS};
 use self::transfers::EarlierIdentity;
 use super::dual_stack::Machine;
 use super::record::after_former;
@@ -26,6 +26,8 @@ struct Arrived {
     record: JournalRecord,
     until: Timestamp,
     cltt: PastTime,
+    /// The latest time that the conversion may have given to an earlier record of the same journal.
+    cltt_bound: Option<PastTime>,
     /// The beginning of the promise, for comparisons with deadlines.
     since: Timestamp,
     /// The same as a past time.
@@ -71,7 +73,10 @@ impl Arrived {
             }
             _ => [moment(record.cltt), since].map(PastTime::at),
         };
-        Arrived { record, until, cltt, since, state_since, is_over, span }
+        let cltt_bound = span
+            .filter(|_| globals.version >= PastTime::EXACT_SINCE)
+            .map(|span| clock.past_time_of(span.last.plus_millis(TOLERANCE_MILLIS), log_time));
+        Arrived { record, until, cltt, cltt_bound, since, state_since, is_over, span }
     }
 
     /// The beginning of a holding that begins with this record.
@@ -82,7 +87,18 @@ impl Arrived {
     /// True if the record is newer than the committed binding. A binding that the member had
     /// already applied is older than the record, whatever the clocks show.
     fn is_newer(&self, binding: &Binding) -> bool {
-        binding.changed_index <= self.record.base_index || self.cltt > binding.cltt
+        binding.changed_index <= self.record.base_index
+            || self.cltt > binding.cltt
+            || self.follows_own(binding)
+    }
+
+    /// True if the binding has the member's own previous promise. The records of a journal arrive in
+    /// order, but their times are rounded within an outage, and shifted by each batch's delay.
+    // [AV-T2]
+    fn follows_own(&self, binding: &Binding) -> bool {
+        binding.state == BindingState::Active
+            && binding.promised_by == self.record.member
+            && self.cltt_bound.is_some_and(|bound| binding.cltt <= bound)
     }
 }
 
@@ -351,6 +367,9 @@ impl<T: LedgerTable> Applying<'_, T> {
 /// Returns the committed binding with the details of a newer journal record. Options that the
 /// record lacks stay as they were.
 fn updated(before: Binding, arrived: Arrived) -> Binding {
+    // Within an outage, the next time is a whole second later.
+    let is_same_second = arrived.follows_own(&before) && before.cltt.millis_before() > 0;
+    let earliest = if is_same_second { before.cltt } else { before.cltt.next() };
     let Arrived { record, cltt, .. } = arrived;
     let relayed = !record.giaddr.is_unspecified();
     Binding {
@@ -358,7 +377,7 @@ fn updated(before: Binding, arrived: Arrived) -> Binding {
         hardware: record.hardware,
         // The CLTT always grows, so that the newest leasequery reply names the newest client even
         // if clocks differ [AV-I6].
-        cltt: cltt.max(before.cltt.next()),
+        cltt: cltt.max(earliest),
         promised_by: record.member,
         giaddr: if relayed { record.giaddr } else { before.giaddr },
         details: record.details.or(Some(&before.details)),

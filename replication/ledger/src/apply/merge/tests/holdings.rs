@@ -291,3 +291,20 @@ fn a_transaction_during_an_outage_of_the_log_keeps_its_true_time() {
         assert_eq!(shown(ended.state_began()), shown(ended.cltt));
     }
 }
+
+// proves [AV-T2]
+#[test]
+fn records_of_one_journal_within_a_second_of_an_outage_keep_their_order() {
+    let mut cluster = Cluster::without_b();
+    cluster.commit(A, Command::RaiseVersion { version: Version(9) });
+    let record = journaled(&cluster, 5, (3100, 3100), 6700);
+    (cluster.now, cluster.ahead) = (NOW + 3010, 590);
+    for line in 1..=4 {
+        let (sequence, details) = (record.sequence + u64::from(line) - 1, circuit(line));
+        let cltt = record.cltt.plus_millis(line.into());
+        cluster.merge_after(JournalRecord { sequence, details, cltt, ..record.clone() }, 3600, 0);
+    }
+    let binding = cluster.table.binding(ip(5)).expect("it is leased");
+    assert_eq!(binding.details, circuit(4));
+    assert_eq!(cluster.table.globals().wall_clock.time_of(binding.cltt).seconds(), NOW + 3100);
+}
