@@ -102,6 +102,8 @@ fn past_times_do_not_move_when_servers_reboot() -> Result<()> {
     let new_boot = preloaded(cluster.folder(), "new_boot", include_str!("new_boot.c"))?;
     let committed = subscribe(&cluster, 0, 1)?;
     cluster.wait_level()?;
+    // A killed member applies its log again only up to the commit index that it has stored.
+    std::thread::sleep(Duration::from_secs(3));
     cluster.members.iter_mut().for_each(|member| member.set_environment("LD_PRELOAD", &new_boot));
 
     // The first server grants leases alone, and then both are off.
