@@ -46,7 +46,18 @@ const OURS: &[(&str, &[&str])] = &[
     ("replication-member", &["replication-ledger"]),
     ("server-rules", &["server-wire", "replication-ledger", "replication-member"]),
     ("storage", &["replication-ledger"]),
-    ("replication-raft", &["replication-ledger", "replication-member", "storage"]),
+    (
+        "replication-raft",
+        &[
+            "replication-ledger",
+            "replication-member",
+            "storage",
+            // Only for the requestor of its simulation.
+            "server-requestor",
+            "server-rules",
+            "server-wire",
+        ],
+    ),
     (
         "server-dns",
         &["server-kerberos", "replication-ledger", "replication-member", "replication-raft"],

@@ -150,7 +150,7 @@ impl Machine {
         let ledger = MemoryLedger::default();
         let (network, entropy) = (Arc::clone(network), Arc::clone(entropy));
         let place = Place::of(id);
-        let member = start((id, role, &place), &network, &entropy, &log, &ledger).await;
+        let member = start(id, role, &place, &network, &entropy, &log, &ledger).await;
         Machine { id, place, role, network, entropy, log, ledger, member }
     }
 
@@ -164,7 +164,7 @@ impl Machine {
         let ledger = image.ledger.crash().expect("the image is readable");
         let (id, role) = (self.id, self.role);
         let (network, entropy) = (Arc::clone(&self.network), Arc::clone(&self.entropy));
-        let member = start((id, role, &place), &network, &entropy, &log, &ledger).await;
+        let member = start(id, role, &place, &network, &entropy, &log, &ledger).await;
         Machine { id, place, role, network, entropy, log, ledger, member }
     }
 
@@ -180,8 +180,8 @@ impl Machine {
             keep_journal(&self.log, &log);
             (self.log, self.ledger) = (log, MemoryLedger::default());
         }
-        let member = (self.id, self.role, &self.place);
-        self.member = start(member, &self.network, &self.entropy, &self.log, &self.ledger).await;
+        let Machine { id, role, place, network, entropy, log, ledger, .. } = &*self;
+        self.member = start(*id, *role, place, network, entropy, log, ledger).await;
     }
 
     /// Simulates a power failure and a restart: writes that were not synced are lost.
@@ -244,7 +244,9 @@ fn write_as_unproven(mut marks: Marks, lacks_journal: bool, new: &MemoryLogStore
 }
 
 async fn start(
-    (id, role, place): (u64, Role, &Place),
+    id: u64,
+    role: Role,
+    place: &Place,
     network: &Arc<MemoryNetwork>,
     entropy: &Arc<Counter>,
     log: &Arc<MemoryLogStore>,

@@ -156,6 +156,7 @@ impl Clients {
     fn end(&self, at: &Machine, end: End, of: (u32, Leased), exchange: u64, copies: Vec<Delayed>) {
         let Some(command) = end.command(at, of.0, of.1) else { return };
         if !of.1.kind().is_ipv6() {
+            self.oracle.proposed(at, of.0, of.1, None);
             return at.member.propose_many(vec![command], Box::new(drop));
         }
         let now = at.member.lease_time();
@@ -166,6 +167,7 @@ impl Clients {
         if !at.member.mode().commits() && self.oracle.held_by(of.0, of.1.kind()) == Some(of.1) {
             return;
         }
+        self.oracle.proposed(at, of.0, of.1, None);
         let on_their_way = Arc::clone(&self.copies);
         let on_outcome = move |outcomes: Vec<_>| {
             if outcomes.iter().all(|outcome| matches!(outcome, Ok(Outcome::Done { .. }))) {

@@ -8,6 +8,7 @@ use crate::support::simulated::{
     Counter, DiskImage, Place, SimMember, address, keep_journal, keep_marks, must_rebuild,
 };
 use openraft::AsyncRuntime;
+use parking_lot::Mutex;
 use replication_ledger::{Role, Timestamp};
 use replication_raft::transport::memory::{MemoryNetwork, MemoryTransport};
 use replication_raft::{
@@ -21,6 +22,9 @@ use storage::LogStore;
 use storage::faults::FaultyLogStore;
 use storage::memory::{MemoryLogStore, OnSyncDue};
 use tokio::sync::Notify;
+
+/// [`Machine::start`] grows by this when the disk is replaced, so that the oracle can tell disks apart.
+pub(crate) const STARTS_PER_DISK: u64 = 1_000;
 
 /// The parts that all machines share.
 #[derive(Clone)]
@@ -56,6 +60,28 @@ impl Clock for BootClock {
     }
 }
 
+/// The true times at which the mode of a process changed.
+#[derive(Default)]
+pub(crate) struct ModeTimes {
+    serves: bool,
+    pub(crate) stopped_serving_at: Option<u64>,
+    pub(crate) commits_since: Option<u64>,
+}
+
+fn watch_modes(member: &SimMember) -> Arc<Mutex<ModeTimes>> {
+    let times: Arc<Mutex<ModeTimes>> = Arc::default();
+    let shared = Arc::clone(&times);
+    member.on_mode(Arc::new(move |mode| {
+        let mut times = shared.lock();
+        if times.serves && !mode.serves() {
+            times.stopped_serving_at = Some(true_millis());
+        }
+        times.serves = mode.serves();
+        times.commits_since = mode.commits().then(|| times.commits_since.unwrap_or(true_millis()));
+    }));
+    times
+}
+
 /// A machine: the parts that survive a power failure, and the member that runs on it.
 pub(crate) struct Machine {
     pub(crate) id: u64,
@@ -70,6 +96,7 @@ pub(crate) struct Machine {
     pub(crate) start: u64,
     /// The time at which its present return was first seen, while it could serve without a quorum.
     pub(crate) returning_since: Option<u64>,
+    pub(crate) mode_times: Arc<Mutex<ModeTimes>>,
     boot: u64,
     began_nanos: u64,
     around: Surroundings,
@@ -108,8 +135,9 @@ impl Machine {
         ahead_millis: u64,
         around: &Surroundings,
     ) -> Machine {
-        let stores = (MemoryLogStore::synchronous(), MemoryLedger::default());
-        Machine::with_stores((id, role, Place::of(id)), ahead_millis, around, stores).await
+        let disk =
+            DiskImage { log: MemoryLogStore::synchronous(), ledger: MemoryLedger::default() };
+        Machine::with_disk(id, role, Place::of(id), ahead_millis, around, disk).await
     }
 
     /// Starts the only server of a cluster that is restored from this backup.
@@ -136,7 +164,8 @@ impl Machine {
             cluster_key: ClusterKey::draw(&*around.entropy).expect("counts"),
         };
         restore_stores(&ledger, &log, cluster, &restoration).expect("restores");
-        Machine::with_stores((id, Role::Server, Place::of(id)), 0, around, (log, ledger)).await
+        let disk = DiskImage { log, ledger };
+        Machine::with_disk(id, Role::Server, Place::of(id), 0, around, disk).await
     }
 
     pub(crate) fn image(&self) -> DiskImage {
@@ -146,17 +175,19 @@ impl Machine {
     /// Boots a machine with this member's id and wall clock from a snapshot.
     pub(crate) async fn boot_copy(&self, image: DiskImage, place: Place) -> Machine {
         let ahead_millis = self.ahead_millis.load(Ordering::Relaxed);
-        let (member, stores) = ((self.id, self.role, place), (image.log, image.ledger));
-        let copy = Machine::with_stores(member, ahead_millis, &self.around, stores).await;
+        let copy =
+            Machine::with_disk(self.id, self.role, place, ahead_millis, &self.around, image).await;
         // The oracle must not take it for a process of the original.
-        Machine { start: self.start + 1_000, ..copy }
+        Machine { start: self.start + STARTS_PER_DISK, ..copy }
     }
 
-    async fn with_stores(
-        (id, role, place): (u64, Role, Place),
+    async fn with_disk(
+        id: u64,
+        role: Role,
+        place: Place,
         ahead_millis: u64,
         around: &Surroundings,
-        (log, ledger): (MemoryLogStore, MemoryLedger),
+        DiskImage { log, ledger }: DiskImage,
     ) -> Machine {
         let sync_millis = Arc::new(AtomicU64::new(1));
         let ahead_millis = Arc::new(AtomicU64::new(ahead_millis));
@@ -167,11 +198,12 @@ impl Machine {
         let clock = BootClock { boot, began_nanos: true_nanos(), ahead_millis };
         let (boot, began_nanos) = (clock.boot, clock.began_nanos);
         let ahead_millis = Arc::clone(&clock.ahead_millis);
-        let member = start((id, role, &place), around, &faulty, &ledger, clock).await;
+        let member = start(id, role, &place, around, &faulty, &ledger, clock).await;
         Machine {
             id,
             role,
             place,
+            mode_times: watch_modes(&member),
             member,
             up: true,
             disk_refuses: false,
@@ -205,6 +237,7 @@ impl Machine {
         self.log = spinning(&self.sync_millis, MemoryLogStore::manual);
         keep_marks(&damaged, &self.log);
         self.ledger = MemoryLedger::default();
+        self.start += STARTS_PER_DISK;
         self.start().await;
     }
 
@@ -245,8 +278,9 @@ impl Machine {
         let (boot, began_nanos) = (self.boot, self.began_nanos);
         let clock = BootClock { boot, began_nanos, ahead_millis: Arc::clone(&self.ahead_millis) };
         let (around, faulty) = (&self.around, &self.faulty);
-        let member = (self.id, self.role, &self.place);
-        self.member = start(member, around, faulty, &self.ledger, clock).await;
+        self.member =
+            start(self.id, self.role, &self.place, around, faulty, &self.ledger, clock).await;
+        self.mode_times = watch_modes(&self.member);
         self.up = true;
     }
 
@@ -280,7 +314,9 @@ fn copy_of(ledger: &MemoryLedger) -> MemoryLedger {
 }
 
 async fn start(
-    (id, role, place): (u64, Role, &Place),
+    id: u64,
+    role: Role,
+    place: &Place,
     around: &Surroundings,
     log: &Arc<FaultyLogStore>,
     ledger: &MemoryLedger,

@@ -16,7 +16,8 @@
 //!
 //! The oracle (oracle.rs) has the true time and every answer. It checks after every step that no
 //! two clients have overlapping leases. The newest answer of all members must name the client of
-//! the newest promise, and its line (answers.rs).
+//! the newest promise, and its line (answers.rs). At random moments a requestor sends leasequeries
+//! to all running servers (queries.rs), and judges the replies (requestor.rs).
 //! At the end all faults are repaired. Then all members must be in
 //! quorum mode, with equal ledgers, empty journals and no conflict. Every promise that still runs
 //! must be in the ledgers for its full time, and any server must renew it.
@@ -37,7 +38,9 @@ mod machine;
 mod network;
 mod oracle;
 mod partner_down;
+mod queries;
 mod recoveries;
+mod requestor;
 mod requests;
 mod salt;
 mod service;
@@ -137,6 +140,8 @@ fn run_all(seeds: impl Iterator<Item = u64>) {
     println!("{len} seeds in {:.1} s: {counts:?}", begun.elapsed().as_secs_f64());
     assert_eq!(failures, Vec::<u64>::new(), "these fail; each is explained above");
     assert!(counts.promises >= 20 * len, "hardly anybody was served: {counts:?}");
+    let judged = counts.queries.ages.min(counts.queries.right);
+    assert!(judged >= 5 * len, "the requestor judged hardly any answer: {counts:?}");
 }
 
 fn number(name: &str, default: u64) -> u64 {

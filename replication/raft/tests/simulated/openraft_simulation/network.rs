@@ -1,5 +1,6 @@
 //! The leases of the simulation, and the configurations between which its operator changes.
 
+use super::queries;
 use crate::support::{FIRST, red};
 use replication_ledger::{
     AddressPool6, AddressRange, Binding, Details6, HardwareAddress, IdentifyBy, KeyRange, LeaseKey,
@@ -171,6 +172,7 @@ impl Network {
                 prefix_pools: vec![homes],
                 ..Settings6::default()
             },
+            leasequery: queries::settings(),
             mclt_seconds: MCLT_SECONDS,
             mclt_max_seconds: MCLT_SECONDS,
             margin_seconds: MARGIN_SECONDS,

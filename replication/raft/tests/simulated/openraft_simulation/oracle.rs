@@ -5,15 +5,21 @@
 //! gives it up, or when it runs out. That time is counted from the request, as in RFC 2131 section
 //! 4.4.1, and for DHCPv6 from the reply.
 
+use super::machine::Machine;
 use super::network::{Kind, Leased, hardware};
+use super::requestor::QueryCounts;
 use crate::support::runtime::elapsed;
 use parking_lot::Mutex;
-use replication_ledger::{BindingState, Globals, LedgerView, ReferenceTable, Timestamp};
+use replication_ledger::{BindingState, Globals, LedgerView, Outcome, ReferenceTable, Timestamp};
+use replication_member::Mode;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// The time of a correct wall clock at the start of a run, in milliseconds since 1970.
 pub(crate) const BEGUN_AT_MILLIS: u64 = 1_700_000_000_000;
+
+/// A proposal without a known outcome may still be written into the log for this long.
+const UNDECIDED_MILLIS: u64 = 3_000;
 
 /// Milliseconds of true time since the run began.
 pub(crate) fn true_millis() -> u64 {
@@ -42,6 +48,21 @@ pub(crate) struct Promise {
     pub(crate) is_isolated: bool,
 }
 
+/// A client's message that a server may have recorded, even if the client got no answer.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Transaction {
+    pub(crate) client: u32,
+    pub(crate) lease: Leased,
+    /// `None` for a release or a decline.
+    pub(crate) line: Option<u8>,
+    pub(crate) server: u64,
+    pub(crate) is_isolated: bool,
+    /// It was recorded between these two true times, if at all.
+    pub(crate) earliest: u64,
+    pub(crate) latest: u64,
+    is_refused: bool,
+}
+
 /// The oracle. Clones share its state.
 #[derive(Clone, Default)]
 pub(crate) struct Oracle(Arc<Mutex<State>>);
@@ -49,6 +70,7 @@ pub(crate) struct Oracle(Arc<Mutex<State>>);
 #[derive(Default)]
 struct State {
     running: BTreeMap<Leased, Vec<Promise>>,
+    transactions: Vec<Transaction>,
     given_up: BTreeMap<(u32, Leased), u64>,
     /// The last client of each address.
     last: BTreeMap<Leased, (u32, u64)>,
@@ -60,6 +82,8 @@ struct State {
     kept_since: u64,
     /// True after a restore or a damaged majority. Records of lagging members may then conflict.
     has_lost_entries: bool,
+    /// The time of the last of these, or of a lossy partner-down.
+    lossy_recovery_at: Option<u64>,
     counts: Counts,
     /// True after a false partner-down. Then both sides may promise one address to two clients.
     falsely_asserted: bool,
@@ -94,6 +118,7 @@ pub(crate) struct Counts {
     pub(crate) clones: u64,
     pub(crate) overlaps: u64,
     pub(crate) conflicts: u64,
+    pub(crate) queries: QueryCounts,
 }
 
 impl Oracle {
@@ -147,7 +172,73 @@ impl Oracle {
     /// Records that the cluster goes on without some committed entries.
     pub(crate) fn lost_entries(&self) {
         self.lost_journal();
+        self.lossy_recovery();
         self.0.lock().has_lost_entries = true;
+    }
+
+    pub(crate) fn lossy_recovery(&self) {
+        self.0.lock().lossy_recovery_at = Some(true_millis());
+    }
+
+    pub(crate) fn lossy_recovery_at(&self) -> Option<u64> {
+        self.0.lock().lossy_recovery_at
+    }
+
+    /// Records that a server proposes a transaction. Returns its number.
+    pub(crate) fn proposed(
+        &self,
+        at: &Machine,
+        client: u32,
+        lease: Leased,
+        line: Option<u8>,
+    ) -> usize {
+        let transaction = Transaction {
+            client,
+            lease,
+            line,
+            server: at.id,
+            is_isolated: at.member.mode() == Mode::Isolated,
+            earliest: true_millis(),
+            latest: true_millis() + UNDECIDED_MILLIS,
+            is_refused: false,
+        };
+        let mut state = self.0.lock();
+        state.transactions.push(transaction);
+        state.transactions.len() - 1
+    }
+
+    pub(crate) fn decided(&self, number: usize, outcome: &Outcome) {
+        let mut state = self.0.lock();
+        let transaction = &mut state.transactions[number];
+        transaction.latest = true_millis();
+        transaction.is_refused = matches!(outcome, Outcome::Refused(_));
+    }
+
+    /// Returns the newest transaction that matches and was not refused.
+    pub(crate) fn find_transaction(
+        &self,
+        matches: impl Fn(&Transaction) -> bool,
+    ) -> Option<Transaction> {
+        let state = self.0.lock();
+        state.transactions.iter().rfind(|known| !known.is_refused && matches(known)).copied()
+    }
+
+    /// Returns one of the leases that have ever been promised. The number decides which.
+    pub(crate) fn pick_lease(&self, number: u64) -> Option<Leased> {
+        let state = self.0.lock();
+        let position = number.checked_rem(state.running.len() as u64)?;
+        state.running.keys().nth(position as usize).copied()
+    }
+
+    /// Returns the newest promise of a lease if it still runs, even if all servers have lost it.
+    pub(crate) fn newest_promise(&self, lease: Leased) -> Option<Promise> {
+        let state = self.0.lock();
+        let newest = state.running.get(&lease)?.last()?;
+        (newest.over > true_millis() + state.clock_error).then(|| newest.clone())
+    }
+
+    pub(crate) fn is_disputed(&self, lease: Leased) -> bool {
+        self.0.lock().disputed.contains(&lease)
     }
 
     pub(crate) fn line_of(&self, client: u32) -> u8 {

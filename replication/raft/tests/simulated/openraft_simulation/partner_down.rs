@@ -32,6 +32,9 @@ impl World {
         if !truthful {
             self.oracle.asserted_falsely();
         }
+        if case.lossy {
+            self.oracle.lossy_recovery();
+        }
         let asserted =
             at.assert_partner_down(case.epoch, case.lossy, case.entries_behind, false).await;
         asserted.expect("asserts");

@@ -107,8 +107,13 @@ impl Request {
         let Some(bind) = bind.filter(|_| lease_seconds > 0) else { return };
         let (promised_by, start, epoch) = (at.id, at.start, at.member.status().epoch);
         let (is_isolated, oracle) = (at.member.mode() == Mode::Isolated, oracle.clone());
-        let on_outcome = move |mut outcomes: Vec<_>| {
-            if let Some(Ok(Outcome::Bound { cltt, .. })) = outcomes.pop() {
+        let transaction = oracle.proposed(at, self.client, lease, Some(self.line));
+        let on_outcome = move |mut outcomes: Vec<Result<Outcome, _>>| {
+            let outcome = outcomes.pop().and_then(Result::ok);
+            if let Some(outcome) = &outcome {
+                oracle.decided(transaction, outcome);
+            }
+            if let Some(Outcome::Bound { cltt, .. }) = outcome {
                 // [AV-S5] A DHCPv6 client counts from the reply.
                 let begin = if is_ipv6 { true_millis() } else { limited.sent_at };
                 oracle.promised(Promise {

@@ -5,6 +5,7 @@ use super::clients::Clients;
 use super::machine::{Machine, Surroundings};
 use super::network::Network;
 use super::oracle::Oracle;
+use super::requestor::Requestor;
 use crate::support::runtime::SimRuntime;
 use crate::support::simulated::{Draws, SimMember};
 use crate::support::{TIMEOUT, in_quorum, join, owned, until};
@@ -44,6 +45,7 @@ pub(crate) struct World {
     pub(crate) around: Surroundings,
     pub(crate) machines: Vec<Machine>,
     pub(crate) clients: Clients,
+    pub(crate) requestor: Requestor,
     pub(crate) clocks: Clocks,
     /// Machines to switch on: the milliseconds until then, and the position of the machine.
     pub(crate) comes_back: Vec<(u64, usize)>,
@@ -79,6 +81,7 @@ impl World {
             around,
             machines: Vec::new(),
             clients,
+            requestor: Requestor::new(seed),
             clocks,
             comes_back: Vec::new(),
             under_way: Arc::default(),
@@ -164,6 +167,7 @@ impl World {
             self.bring_back(slice).await;
             self.check_answers();
             self.check_returns();
+            self.query_if_due();
         }
     }
 
