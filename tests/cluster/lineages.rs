@@ -16,7 +16,7 @@ use tests::wait::{self, TIMEOUT};
 use crate::rejoin::done;
 
 /// Makes a backup at the first member, and returns the arguments that name it.
-fn back_up(cluster: &Cluster) -> Result<[String; 3]> {
+pub(crate) fn back_up(cluster: &Cluster) -> Result<[String; 3]> {
     let [file, password] =
         ["backup", "password"].map(|name| cluster.folder().join(name).display().to_string());
     fs::write(&password, "of this backup\n")?;
@@ -47,7 +47,8 @@ fn grown_after_backup() -> Result<(Cluster, [String; 3])> {
     Ok((cluster, backup))
 }
 
-fn restore(member: &mut MemberProcess, backup: &[String]) -> Result<()> {
+/// Restores a backup with `--resume`, and starts the member.
+pub(crate) fn restore(member: &mut MemberProcess, backup: &[String]) -> Result<()> {
     let config = member.config_path().display().to_string();
     let mut arguments = vec!["cluster", "restore", "--config", &config, "--resume", "--yes"];
     arguments.extend(backup.iter().map(String::as_str));
