@@ -109,6 +109,7 @@ const CLIENTS: &[Step] = &[
     Script("access", "tests/namespaces/access.sh"),
     Script("guard", "tests/namespaces/guard.sh"),
     Script("incomplete", "tests/namespaces/incomplete.sh"),
+    Script("outages6", "tests/namespaces/outages6.sh"),
 ];
 const RELAYED: Step = Script("relayed", "tests/namespaces/relayed.sh");
 const IRREGULAR: Step = Script("irregular", "tests/namespaces/irregular.sh");
