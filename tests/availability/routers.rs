@@ -130,6 +130,10 @@ impl Routers {
         change()?;
         let length = lock(&self.state).length;
         self.expect_length(length);
+        // A server that has missed the new identity would not recognize it on another line.
+        self.until("a renewal by every router", |state| {
+            state.routers.iter().all(Router::is_known)
+        })?;
         lock(&self.state).may_move = true;
         Ok(())
     }
@@ -310,6 +314,11 @@ impl Router {
     fn is_content(&self, length: Option<u8>) -> bool {
         let lengths: BTreeSet<u8> = self.leases.iter().map(|lease| lease.len).collect();
         !self.is_renumbered && lengths.into_iter().eq(length.into_iter().chain([128]))
+    }
+
+    /// True if it has finished an exchange since the configuration changed.
+    fn is_known(&self) -> bool {
+        !self.is_renumbered && self.asking.as_ref().is_none_or(|question| !question.was_renumbered)
     }
 
     /// Returns each lease with the router's hardware address.
