@@ -6,14 +6,16 @@
 //! lease clock is that of an old entry. Its own wall clock then shows what is missing. Only
 //! differences of that clock count, so a constant error does no harm.
 
-use crate::authority::PAUSE_MAX_MILLIS;
-use replication_ledger::{Present, Timestamp};
+use crate::authority::{BootTime, PAUSE_MAX_MILLIS};
+use replication_ledger::{LogTime, Present, Timestamp};
 use serde::{Deserialize, Serialize};
 
 /// A smaller lag is noise.
 const LAG_MIN_MILLIS: i64 = 1000;
 /// A smaller change of the skew is not worth a write.
 const SKEW_STEP_MILLIS: u64 = 250;
+/// Entries are delayed by no more than this, and for no longer, while a member serves with a quorum.
+const DELAY_MAX_MILLIS: i64 = 30_000;
 
 /// The member's wall clock minus the cluster's, when it last served with a quorum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -23,13 +25,57 @@ pub(crate) struct Skew {
     boot_id: u128,
 }
 
-impl Skew {
-    /// Returns the skew to keep after a measurement.
-    pub(crate) fn measured(known: Option<Skew>, millis: i64, boot_id: u128) -> Skew {
-        let is_close = |known: &Skew| {
-            known.boot_id == boot_id && known.millis.abs_diff(millis) < SKEW_STEP_MILLIS
-        };
-        known.filter(is_close).unwrap_or(Skew { millis, boot_id })
+/// Measures the skew. Entries that arrive late make it look larger, so a small increase counts only
+/// if a clock has stepped, or if it lasts.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct SkewMeter {
+    /// The skew that the boot clock would have shown at the last measurement. Only steps change it.
+    steps_millis: Option<i64>,
+    /// Since when the skew has looked larger, and the smallest value since then.
+    increase: Option<(BootTime, i64)>,
+}
+
+/// The clocks of a member that serves with a quorum.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct SkewSample {
+    pub(crate) boot_id: u128,
+    pub(crate) boot: BootTime,
+    pub(crate) own_wall: Timestamp,
+    pub(crate) lease: Timestamp,
+    /// Wall time minus log time in the applied state.
+    pub(crate) offset_millis: i64,
+}
+
+impl SkewMeter {
+    /// Returns the skew to keep after this sample.
+    pub(crate) fn measure(&mut self, known: Option<Skew>, sample: SkewSample) -> Skew {
+        let SkewSample { boot_id, boot, own_wall, lease, offset_millis } = sample;
+        let millis = own_wall.millis_since(lease.plus_millis(offset_millis));
+        let steps_millis = own_wall.millis_since(Timestamp(0).plus_millis(boot.0));
+        let steps_millis = steps_millis.saturating_sub(offset_millis);
+        let before = self.steps_millis.replace(steps_millis);
+        let has_stepped =
+            before.is_some_and(|before| before.abs_diff(steps_millis) >= SKEW_STEP_MILLIS);
+        let increase = self.increase.take();
+        let Some(known) = known else { return Skew { millis, boot_id } };
+        let change = millis.saturating_sub(known.millis);
+        if change.unsigned_abs() < SKEW_STEP_MILLIS {
+            return Skew { boot_id, ..known };
+        }
+        if has_stepped || !(0..=DELAY_MAX_MILLIS).contains(&change) {
+            return Skew { millis, boot_id };
+        }
+        let (since, least) = increase.unwrap_or((boot, millis));
+        if boot.millis_since(since) > DELAY_MAX_MILLIS {
+            return Skew { millis: least, boot_id };
+        }
+        self.increase = Some((since, least.min(millis)));
+        Skew { boot_id, ..known }
+    }
+
+    /// Notes that the member does not serve with a quorum.
+    pub(crate) fn interrupt(&mut self) {
+        self.increase = None;
     }
 }
 
@@ -59,6 +105,14 @@ impl ClusterClock {
         }
     }
 
+    /// Returns the clock with the offset of this entry, if that has changed since the clock was made.
+    pub(crate) fn stepped_by(&self, applied: LogTime) -> Option<ClusterClock> {
+        let offset_millis = applied.wall.millis_since(applied.at);
+        let has_stepped =
+            offset_millis.abs_diff(self.offset_millis) > LAG_MIN_MILLIS.unsigned_abs();
+        has_stepped.then_some(ClusterClock { offset_millis, ..*self })
+    }
+
     /// Returns the present, given the lease clock and this machine's wall clock.
     pub(crate) fn present(&self, lease: Timestamp, own_wall: Timestamp) -> Present {
         let logged = lease.plus_millis(self.offset_millis);
@@ -70,5 +124,37 @@ impl ClusterClock {
             // A clock that went back has not measured the outage.
             unknown_outage_after: self.rebooted_at.filter(|_| lag < -PAUSE_MAX_MILLIS),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the skew after each sample. A sample has the boot time, the error of the wall clock,
+    /// and the delay of the log, in seconds.
+    fn skews(samples: &[(u64, u64, u64)]) -> Vec<i64> {
+        let (mut meter, mut known) = (SkewMeter::default(), None);
+        let measure = |&(boot, error, delay): &(u64, u64, u64)| {
+            let sample = SkewSample {
+                boot_id: 1,
+                boot: BootTime(boot as i64 * 1000),
+                own_wall: Timestamp::from_seconds(1_000 + boot + error),
+                lease: Timestamp::from_seconds(1_000 + boot - delay),
+                offset_millis: 0,
+            };
+            let skew = meter.measure(known, sample);
+            known = Some(skew);
+            skew.millis / 1000
+        };
+        samples.iter().map(measure).collect()
+    }
+
+    // proves [AV-T4]
+    #[test]
+    fn a_step_changes_the_skew_at_once_and_a_delay_only_if_it_lasts() {
+        assert_eq!(skews(&[(0, 0, 0), (1, 4, 0), (2, 0, 0)]), [0, 4, 0]);
+        assert_eq!(skews(&[(0, 0, 0), (1, 0, 4), (2, 0, 0), (40, 0, 4)]), [0, 0, 0, 0]);
+        assert_eq!(skews(&[(0, 0, 0), (1, 0, 4), (20, 0, 2), (40, 0, 4)]), [0, 0, 0, 2]);
     }
 }

@@ -2,7 +2,7 @@
 //! [`LateChanges`] are made of.
 
 use crate::authority::BootTime;
-use crate::cluster_clock::{ClusterClock, Skew};
+use crate::cluster_clock::{ClusterClock, Skew, SkewMeter, SkewSample};
 use crate::late_changes::LateChanges;
 use crate::limits::AUTHORITY_STORED_INTERVAL_MILLIS;
 use crate::repair::Repair;
@@ -39,6 +39,7 @@ pub(crate) struct Turn<'a> {
 pub(crate) struct KnowledgeTracker {
     stored: Arc<StoredKnowledge>,
     boot_id: u128,
+    skew_meter: SkewMeter,
     /// The applied index at the previous turn.
     seen_index: u64,
     /// The sum of all merged journal numbers then, and whether an import was announced.
@@ -54,6 +55,7 @@ impl KnowledgeTracker {
         KnowledgeTracker {
             stored: Arc::new(StoredKnowledge { behind_after, ..stored }),
             boot_id,
+            skew_meter: SkewMeter::default(),
             seen_index: applied_index,
             seen_merges: (0, false),
             seen_at: None,
@@ -67,12 +69,14 @@ impl KnowledgeTracker {
     pub(crate) fn follow(&mut self, turn: &Turn<'_>) {
         let Turn { boot, own_wall, lease, globals, .. } = *turn;
         if turn.is_serving {
-            let logged = lease.plus_millis(globals.wall_clock.offset_millis());
-            let skew =
-                Skew::measured(self.stored.skew, own_wall.millis_since(logged), self.boot_id);
+            let offset_millis = globals.wall_clock.offset_millis();
+            let sample = SkewSample { boot_id: self.boot_id, boot, own_wall, lease, offset_millis };
+            let skew = self.skew_meter.measure(self.stored.skew, sample);
             if self.stored.skew != Some(skew) {
                 Arc::make_mut(&mut self.stored).skew = Some(skew);
             }
+        } else {
+            self.skew_meter.interrupt();
         }
         let wall = self.clock(globals, lease).present(lease, own_wall).wall;
         if let Some((boot_then, wall_then)) = self.seen_at.replace((boot, wall)) {

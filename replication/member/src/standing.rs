@@ -95,12 +95,30 @@ impl Standing {
     }
 
     /// The lease clock and the cluster's wall time at this moment.
-    pub fn present(&self, boot: BootTime, wall: Timestamp, applied: LogTime) -> Present {
-        let lease = self.clock.lease(boot, applied);
+    fn present(&self, boot: BootTime, wall: Timestamp, applied: LogTime) -> Present {
+        self.present_by(self.cluster_clock, self.clock.lease(boot, applied), boot, wall)
+    }
+
+    /// The same for reporting the applied state, which may be newer than this standing.
+    // [AV-T4] After an outage in the log, the lease clock is on the old scale until the next turn.
+    fn reported_present(&self, boot: BootTime, wall: Timestamp, applied: LogTime) -> Present {
+        match self.cluster_clock.stepped_by(applied) {
+            Some(clock) => self.present_by(clock, applied.at, boot, wall),
+            None => self.present(boot, wall, applied),
+        }
+    }
+
+    fn present_by(
+        &self,
+        cluster_clock: ClusterClock,
+        lease: Timestamp,
+        boot: BootTime,
+        wall: Timestamp,
+    ) -> Present {
         let running_offset = self.clock.running(boot).millis_since(RunningTime(lease.0));
         Present {
             running_offset_millis: Some(running_offset),
-            ..self.cluster_clock.present(lease, wall)
+            ..cluster_clock.present(lease, wall)
         }
     }
 
@@ -124,7 +142,7 @@ impl Standing {
             _ => Currency::Current,
         };
         Knowledge {
-            now: self.present(boot, wall, applied),
+            now: self.reported_present(boot, wall, applied),
             currency,
             has_journal: self.has_journal,
             journal_lost_at: self.tracker.journal_lost_at(applied.at),
