@@ -12,7 +12,7 @@
 //! The rules are in section 5 of docs/develop/promises.md. In a *lossy recovery* the survivor may
 //! lack committed entries, so there may be promises of full length that it never saw. They may last
 //! as long as the longest lease that was configured since it lost contact. Until then no client
-//! gets an ended address, and no free space changes its owner. Two consequences are easily missed:
+//! gets an ended address. Two consequences are easily missed:
 //!
 //! - *Free addresses of the lost members* may be promised for a full lease after a lossy recovery.
 //!   So they wait as long as ended addresses, although the survivor's ledger shows them as free.
