@@ -16,6 +16,10 @@ use crate::authority::BootTime;
 use replication_ledger::{LogTime, RunningTime, Timestamp};
 use serde::{Deserialize, Serialize};
 
+/// The running time of a new member, about ten years. It is never negative, and a member must be able
+/// to hand over transactions from before it joined or while it was off [AV-T2].
+const FIRST_RUNNING_MILLIS: i64 = 3_650 * 86_400_000;
+
 /// The clocks as a member stores them, together with its authority.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoredClock {
@@ -69,8 +73,9 @@ impl LeaseClock {
         log_end: u64,
     ) -> LeaseClock {
         let Some(stored) = stored else {
-            let (lease_offset, running_offset) = (offset(wall.0, now), 1_i64.saturating_sub(now.0));
-            let apart = offset(wall.0, BootTime(1));
+            let lease_offset = offset(wall.0, now);
+            let running_offset = FIRST_RUNNING_MILLIS.saturating_sub(now.0);
+            let apart = offset(wall.0, BootTime(FIRST_RUNNING_MILLIS));
             return LeaseClock {
                 boot_id,
                 lease_offset,
@@ -207,6 +212,10 @@ mod tests {
         LeaseClock::start(boot_id, BootTime(now), Timestamp(wall), stored, 0)
     }
 
+    fn ran(millis: i64) -> RunningTime {
+        RunningTime(0).plus_millis(FIRST_RUNNING_MILLIS + millis)
+    }
+
     fn lease(clock: &LeaseClock, now: i64) -> u64 {
         clock.lease(BootTime(now), LogTime::default()).0
     }
@@ -239,19 +248,19 @@ mod tests {
     #[test]
     fn both_clocks_go_on_after_a_restart_and_stand_still_while_the_machine_is_off() {
         let clock = started(1, 500, WALL, None);
-        assert_eq!(clock.running(BootTime(600)), RunningTime(101));
+        assert_eq!(clock.running(BootTime(600)), ran(100));
         let stored = clock.to_store(BootTime(600), LogTime::default());
         let off = |clock: &LeaseClock, now: i64, wall: u64| {
             clock.off_millis(BootTime(now), Timestamp(wall))
         };
         let same_boot = started(1, 800, WALL + 300, Some(stored));
         assert_eq!((lease(&same_boot, 800), off(&same_boot, 800, WALL + 300)), (WALL + 300, 0));
-        assert_eq!(same_boot.running(BootTime(800)), RunningTime(301));
+        assert_eq!(same_boot.running(BootTime(800)), ran(300));
         let rebooted = started(2, 50, WALL + 60_100, Some(stored));
         assert_eq!((lease(&rebooted, 50), off(&rebooted, 50, WALL + 60_100)), (WALL + 100, 60_000));
         // The wall clock was 30 s ahead at the start, and is now correct.
         assert_eq!(off(&rebooted, 1_050, WALL + 31_100), 30_000);
-        assert_eq!(rebooted.running(BootTime(50)), RunningTime(101));
+        assert_eq!(rebooted.running(BootTime(50)), ran(100));
     }
 
     #[test]
