@@ -35,6 +35,12 @@ pub trait LedgerView {
         None
     }
 
+    /// The view from which leasequeries are answered. It may show leases that are not known to be
+    /// committed, so no promise may be based on it.
+    fn for_queries(&self) -> &Self {
+        self
+    }
+
     /// All records of this client, the held ones first.
     fn bindings_of_client<'a>(
         &'a self,

@@ -134,6 +134,7 @@ fn record_of(
         details: binding.details.clone(),
         classes: binding.classes.clone(),
         names: names_of(all, binding),
+        later_off_millis: 0,
         first: None,
     }
 }
@@ -168,6 +169,7 @@ mod tests {
             cltt: RunningTime(8),
             since: RunningTime(8),
             off_millis: 0,
+            later_off_millis: 0,
             first: None,
             base_index: 0,
             reservation: None,

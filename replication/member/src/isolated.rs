@@ -158,11 +158,13 @@ impl Isolated {
         }
         let end = now.running_of(now.lease.lease_end(lease_seconds));
         let before = journal.promised_before(bind.claim());
+        let off_millis = before.map_or(now.off_millis, |before| off_millis(before, end, now));
         let record = JournalRecord {
             // [AV-J1] An address has one record, with the latest end that was promised to its
             // client.
             until: before.map_or(end, |before| before.until.max(end)),
-            off_millis: before.map_or(now.off_millis, |before| off_millis(before, end, now)),
+            off_millis,
+            later_off_millis: now.off_millis - off_millis,
             since: match (before, binding) {
                 (Some(before), _) => before.since,
                 (None, Some(known)) if known.state == BindingState::Active => {
@@ -328,6 +330,7 @@ impl Isolated {
             details: bind.details.clone().or(known.map(|it| &it.details)),
             classes: bind.classes.clone(),
             names: bind.names.clone(),
+            later_off_millis: 0,
             first: None,
         };
         JournalRecord { first: journal.first_of(&record, bind.is_renewal), ..record }
@@ -415,5 +418,7 @@ fn off_millis(before: &Kept, end: RunningTime, now: PromiseTime) -> u64 {
     now.off_millis - now.off_millis.saturating_sub(before.off_millis).min(longer)
 }
 
+#[cfg(test)]
+mod reporting_tests;
 #[cfg(test)]
 mod tests;

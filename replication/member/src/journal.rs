@@ -18,7 +18,7 @@
 //! records are indexed here. If the applied binding of a renewed address gets another client later,
 //! the record is found only by its address. That takes a false partner-down.
 
-mod index;
+pub(crate) mod index;
 
 use crate::authority::BootTime;
 use index::{AddressIndex, ShardedMap};
@@ -68,11 +68,7 @@ impl PromiseTime {
     /// Returns the cluster's wall time at the last transaction of a record.
     // [AV-T4] The time counts for which the machine has run since, and for which it was off.
     fn wall_of(&self, record: &JournalRecord) -> Timestamp {
-        // A new record may have the smaller time off of an earlier promise.
-        let off = match record.cltt == self.running {
-            true => 0,
-            false => self.off_millis.saturating_sub(record.off_millis),
-        };
+        let off = self.off_millis.saturating_sub(record.off_millis_at_cltt());
         self.wall.plus_millis(record.cltt.millis_since(self.running).saturating_sub_unsigned(off))
     }
 
@@ -156,7 +152,11 @@ impl Key<'_> {
         }
     }
 
-    fn of(binding: &Binding) -> impl Iterator<Item = Key<'_>> {
+    pub(crate) fn hashed(self) -> u64 {
+        hash_of(self)
+    }
+
+    pub(crate) fn of(binding: &Binding) -> impl Iterator<Item = Key<'_>> {
         let remote_id = binding.relay_sub_option(AGENT_REMOTE_ID).map(Key::RemoteId);
         let always = [Key::Client(&binding.client), Key::Hardware(&binding.hardware)];
         always
@@ -175,7 +175,8 @@ fn hash_of(value: impl Hash) -> u64 {
 
 impl Journal {
     /// Loads the records from the disk, in order. `last_sequence` is the newest number that was
-    /// ever used.
+    /// ever used. `applied` must have all entries that are known to be committed, because each
+    /// record takes over what it lacks from the applied binding.
     pub fn load(
         applied: &impl LedgerView,
         me: MemberId,
@@ -186,7 +187,7 @@ impl Journal {
         let merged = merged_sequence(applied.globals(), me);
         let mut journal =
             Journal { last_sequence: last_sequence.max(merged), ..Journal::default() };
-        for record in records.filter(|record| record.sequence > merged) {
+        for record in records {
             journal.take(applied, &record, now);
             if let Some(lease) = record.details.v6()
                 && applied.globals().spaces.key_of(lease.vpn(), lease.prefix).is_none()
@@ -252,7 +253,7 @@ impl Journal {
             matches!(key, Key::RelayId(_)) || !committed.is_some_and(|known| key.matches(known))
         };
         for key in Key::of(&binding).filter(needs_index) {
-            self.by_key.insert(hash_of(key), address);
+            self.by_key.insert(key.hashed(), address);
         }
         let former_holdings = before.as_ref().map_or(0, |before| before.former_holdings);
         let stays = former_holdings < FORMER_HOLDINGS_MAX
@@ -260,11 +261,13 @@ impl Journal {
         let before = before.filter(|_| !stays);
         // [AV-I6] The record is newer than the binding that it replaces, whatever the clocks show.
         let clock = &applied.globals().wall_clock;
-        let replaced = committed.map_or(Timestamp(0), |known| clock.time_of(known.cltt.next()));
+        let replaced = committed.filter(|known| known.changed_index <= record.base_index);
+        let replaced = replaced.map_or(Timestamp(0), |known| clock.time_of(known.cltt.next()));
         let logged = binding.cltt.log_time();
         let offsets = JournalOffsets {
             wall_millis: now.wall_of(record).max(replaced).millis_since(logged),
             running_millis: record.cltt.millis_since(RunningTime(logged.0)),
+            logged_until: Timestamp(0),
         };
         let kept = Kept {
             binding,
@@ -299,7 +302,7 @@ impl Journal {
 
     fn unindex(&mut self, kept: &Kept) {
         for key in Key::of(&kept.binding) {
-            self.by_key.remove(hash_of(key), kept.binding.address);
+            self.by_key.remove(key.hashed(), kept.binding.address);
         }
     }
 
@@ -332,7 +335,7 @@ impl Journal {
     }
 
     /// The binding that results from the record of an address, if it is newer than the applied one.
-    // [AV-I6] Leasequeries show the newer of the two.
+    // [AV-I6]
     pub(crate) fn shown(
         &self,
         applied: &impl LedgerView,
@@ -342,6 +345,26 @@ impl Journal {
         let kept = self.records.get(&address)?;
         let is_newer = |known: &Binding| {
             known.changed_index <= kept.base_index || known.cltt <= kept.binding.cltt
+        };
+        let counts = kept.sequence > merged_sequence(applied.globals(), me)
+            && applied.binding(address).is_none_or(is_newer);
+        counts.then_some(&kept.binding)
+    }
+
+    /// The same for leasequeries. They compare the cluster's wall time, as the merge will, because
+    /// the lease clocks of isolated members omit different outages.
+    // [AV-T4]
+    pub(crate) fn reported(
+        &self,
+        applied: &impl LedgerView,
+        me: MemberId,
+        address: LeaseKey,
+    ) -> Option<&Binding> {
+        let kept = self.records.get(&address)?;
+        let recorded_at = kept.binding.cltt.log_time().plus_millis(kept.offsets.wall_millis);
+        let is_newer = |known: &Binding| {
+            known.changed_index <= kept.base_index
+                || applied.globals().wall_clock.time_of(known.cltt) <= recorded_at
         };
         let counts = kept.sequence > merged_sequence(applied.globals(), me)
             && applied.binding(address).is_none_or(is_newer);
@@ -381,7 +404,7 @@ impl Journal {
         key: Key<'_>,
         first: LeaseKey,
     ) -> impl Iterator<Item = LeaseKey> + use<'_> {
-        self.by_key.range(hash_of(key), first)
+        self.by_key.range(key.hashed(), first)
     }
 
     /// The key of an IPv6 record whose space was missing at the start.
@@ -496,8 +519,9 @@ pub fn plan_merges(
         let off = now.off_millis.saturating_sub(record.off_millis);
         let left = record.until.millis_since(now.running);
         let is_over = left <= i64::try_from(off).unwrap_or(i64::MAX);
+        let (sent_at, sent_wall) = (now.running, Some(now.wall));
         let merge =
-            Merge { follows, sent_at: now.running, is_over, off_millis: now.off_millis, record };
+            Merge { follows, sent_at, sent_wall, is_over, off_millis: now.off_millis, record };
         follows = merge.record.sequence;
         Command::Merge(Box::new(merge))
     });

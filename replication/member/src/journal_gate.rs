@@ -14,10 +14,11 @@
 
 use crate::ack_permit::GatedOutcome;
 use crate::authority::{BootTime, PromiseLimit};
-use crate::isolated::Isolated;
+use crate::isolated::{Isolated, JournalView};
 use crate::journal::{Journal, PromiseTime};
 use crate::member_view::MemberView;
 use crate::narrowing::Narrowing;
+use crate::unapplied_leases::UnappliedLeases;
 use replication_ledger::{
     Command, JournalRecord, KeyRange, LedgerView, MemberId, Outcome, Refusal, Session, Timestamp,
     merged_sequence,
@@ -29,6 +30,7 @@ use std::collections::BTreeSet;
 pub struct JournalGate {
     me: MemberId,
     journal: Journal,
+    unapplied: UnappliedLeases,
     open: Option<Open>,
 }
 
@@ -74,7 +76,12 @@ pub struct HeldOutcome {
 impl JournalGate {
     /// Creates a closed gate, with the journal that the disk holds.
     pub fn new(me: MemberId, journal: Journal) -> JournalGate {
-        JournalGate { me, journal, open: None }
+        JournalGate { me, journal, unapplied: UnappliedLeases::default(), open: None }
+    }
+
+    /// Adds the leases at the end of the log to the view for leasequeries.
+    pub fn with_unapplied(self, unapplied: UnappliedLeases) -> JournalGate {
+        JournalGate { unapplied, ..self }
     }
 
     /// Opens the gate to promises under this number of the standing. `barred` are the addresses
@@ -187,7 +194,12 @@ impl JournalGate {
     /// This member's view of the ledger: the applied state with the journal over it.
     pub fn view<'a, V: LedgerView>(&'a self, applied: &'a V) -> MemberView<'a, V> {
         let isolated = self.open.as_ref().map(|open| &open.isolated);
-        MemberView::new(applied, &self.journal, self.me, isolated)
+        let view = MemberView::new(applied, &self.journal, self.me, isolated);
+        if self.journal.is_empty() && !self.unapplied.are_pending(applied) {
+            return view;
+        }
+        let journaled = JournalView::new(applied, &self.journal, self.me, isolated);
+        view.reporting(journaled.reporting(&self.unapplied))
     }
 
     /// Returns the commands that must precede each merge of this journal.

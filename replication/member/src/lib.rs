@@ -55,6 +55,7 @@ mod standing;
 mod state_check;
 #[cfg(test)]
 mod test_support;
+mod unapplied_leases;
 
 pub use ack_permit::{AckPermit, GatedOutcome};
 pub use arrivals::Arrivals;
@@ -94,3 +95,4 @@ pub use repair::Repair;
 pub use repeat::{BeyondRate, RepeatFacts, beyond_rate};
 pub use report::{PeerState, Peers, Report};
 pub use standing::Standing;
+pub use unapplied_leases::UnappliedLeases;

@@ -21,6 +21,8 @@ use std::net::Ipv6Addr;
 pub struct MemberView<'a, V> {
     applied: &'a V,
     journal: Option<JournalView<'a, V>>,
+    /// The view for leasequeries, if it may differ.
+    for_queries: Option<Box<MemberView<'a, V>>>,
 }
 
 impl<'a, V: LedgerView> MemberView<'a, V> {
@@ -34,12 +36,19 @@ impl<'a, V: LedgerView> MemberView<'a, V> {
     ) -> MemberView<'a, V> {
         let counts = isolated.is_some() || !journal.is_empty();
         let journal = counts.then(|| JournalView::new(applied, journal, me, isolated));
-        MemberView { applied, journal }
+        MemberView { applied, journal, for_queries: None }
+    }
+
+    /// Makes leasequeries use `reported` instead of this view.
+    pub(crate) fn reporting(self, reported: JournalView<'a, V>) -> MemberView<'a, V> {
+        let reported =
+            MemberView { journal: Some(reported), ..MemberView::of_applied(self.applied) };
+        MemberView { for_queries: Some(Box::new(reported)), ..self }
     }
 
     /// Creates a view of the applied state, without a journal.
     pub fn of_applied(applied: &'a V) -> MemberView<'a, V> {
-        MemberView { applied, journal: None }
+        MemberView { applied, journal: None, for_queries: None }
     }
 
     /// The bindings from `first` on that differ from the applied ones, ascending by address.
@@ -59,7 +68,7 @@ impl<'a, V: LedgerView> MemberView<'a, V> {
         limit: usize,
         copies: &mut Vec<Binding>,
     ) -> Option<LeaseKey> {
-        self.journal.as_ref()?.copy_new_records(key, first, limit, copies)
+        self.for_queries().journal.as_ref()?.copy_new_records(key, first, limit, copies)
     }
 }
 
@@ -94,6 +103,10 @@ impl<V: LedgerView> LedgerView for MemberView<'_, V> {
 
     fn journal_offsets(&self, binding: &Binding) -> Option<JournalOffsets> {
         ask!(self, journal_offsets(binding))
+    }
+
+    fn for_queries(&self) -> &Self {
+        self.for_queries.as_deref().unwrap_or(self)
     }
 
     fn bindings_of_client<'a>(

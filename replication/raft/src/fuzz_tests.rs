@@ -90,6 +90,7 @@ fn merge() -> Merge {
         cltt: RunningTime(8),
         since: RunningTime(7),
         off_millis: 6,
+        later_off_millis: 0,
         first: None,
         base_index: 5,
         reservation: None,
@@ -98,7 +99,14 @@ fn merge() -> Merge {
         classes: Default::default(),
         names: RequestedNames::Unsaid,
     };
-    Merge { record, follows: 0, sent_at: RunningTime(10), is_over: false, off_millis: 0 }
+    Merge {
+        record,
+        follows: 0,
+        sent_at: RunningTime(10),
+        is_over: false,
+        off_millis: 0,
+        sent_wall: None,
+    }
 }
 
 fn notice(writer: &mut codec::Writer) {

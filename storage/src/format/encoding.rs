@@ -10,7 +10,7 @@ use super::v6;
 use crate::StorageError;
 use replication_ledger::{
     Batch, Binding, ConfigChange, Event, Globals, Holding, Host, JournalRecord, LogTime, Merge,
-    NameEntry, Proposal, Settings, Version,
+    NameEntry, PastTime, Proposal, Settings, Version,
 };
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -171,6 +171,9 @@ pub fn decode_settings(bytes: &[u8]) -> Result<Settings, StorageError> {
 /// Encodes a journal record.
 pub fn encode_journal_record(version: Version, record: &JournalRecord) -> Vec<u8> {
     let mut writer = Writer { version, bytes: encode_in(version, record) };
+    if version >= PastTime::EXACT_SINCE {
+        writer.plain(&record.later_off_millis);
+    }
     if let Some(first) = super::records::first_in(version, record) {
         first.write(&mut writer).expect("every version after 6 has it");
     }
@@ -185,7 +188,10 @@ pub fn decode_journal_record(bytes: &[u8]) -> Result<JournalRecord, StorageError
     let what = "journal record";
     let (version, record) = split_version(bytes, what)?;
     read_whole(version, record, what, |reader| {
-        let record = reader.plain()?;
+        let mut record: JournalRecord = reader.plain()?;
+        if version >= PastTime::EXACT_SINCE {
+            record.later_off_millis = reader.plain()?;
+        }
         let has_first = !v6::is_positional(version) && !reader.rest.is_empty();
         Ok(JournalRecord { first: has_first.then(|| Stored::read(reader)).transpose()?, ..record })
     })

@@ -176,6 +176,7 @@ fn with_ipv6() -> (Batch, ledger::ReferenceTable) {
         sent_at: RunningTime(9),
         is_over: false,
         off_millis: 0,
+        sent_wall: None,
     };
     let (name, role) = ("a".into(), ledger::Role::Server);
     batch.proposals[0].commands = vec![
@@ -296,16 +297,18 @@ fn tokens_cannot_be_proposed_before_version_7() {
 }
 
 #[test]
-fn a_merge_has_as_much_of_its_first_transaction_as_the_version_stores() {
+fn a_merge_has_as_many_of_its_times_as_the_version_stores() {
     let (sent_at, off_millis) = (ledger::RunningTime(9), 5);
     let merge_with = |has_restarted| {
         let at = ledger::RunningTime(7);
         let first = Some(ledger::FirstTransaction { at, off_millis: 3, has_restarted });
-        let record = ledger::JournalRecord { first, ..journal_record() };
-        ledger::Merge { record, follows: 1, sent_at, is_over: false, off_millis }
+        let later_off_millis = has_restarted.map_or(0, |_| 2);
+        let sent_wall = has_restarted.map(|_| ledger::Timestamp(11));
+        let record = ledger::JournalRecord { first, later_off_millis, ..journal_record() };
+        ledger::Merge { record, follows: 1, sent_at, is_over: false, off_millis, sent_wall }
     };
     let merge = merge_with(Some(false));
-    let without = ledger::Merge { record: journal_record(), off_millis: 0, ..merge.clone() };
+    let without = ledger::Merge { record: journal_record(), off_millis: 0, ..merge_with(None) };
     for (version, expected) in
         [(6, without), (7, merge_with(None)), (8, merge_with(None)), (9, merge.clone())]
     {

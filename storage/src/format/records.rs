@@ -362,16 +362,22 @@ pub(super) fn first_in(version: Version, record: &JournalRecord) -> Option<First
 impl Stored for Merge {
     fn write(&self, writer: &mut Writer) -> Result<(), TooNew> {
         writer.plain(self);
-        match v6::is_positional(writer.version) {
-            true => Ok(()),
-            false => (first_in(writer.version, &self.record), self.off_millis).write(writer),
+        if !v6::is_positional(writer.version) {
+            (first_in(writer.version, &self.record), self.off_millis).write(writer)?;
         }
+        if writer.version >= PastTime::EXACT_SINCE {
+            writer.plain(&(self.record.later_off_millis, self.sent_wall));
+        }
+        Ok(())
     }
 
     fn read(reader: &mut Reader<'_>) -> Result<Self, Unreadable> {
         let mut merge: Merge = reader.plain()?;
         if !v6::is_positional(reader.version) {
             (merge.record.first, merge.off_millis) = Stored::read(reader)?;
+        }
+        if reader.version >= PastTime::EXACT_SINCE {
+            (merge.record.later_off_millis, merge.sent_wall) = reader.plain()?;
         }
         Ok(merge)
     }

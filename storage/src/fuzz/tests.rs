@@ -46,6 +46,7 @@ pub(crate) fn about_an_address() -> Vec<Command> {
             sent_at,
             is_over: false,
             off_millis: 0,
+            sent_wall: None,
         })),
         Command::RecordDnsResult {
             address,

@@ -192,6 +192,7 @@ fn promise_to_another(address: VpnAddress) -> Command {
         cltt: RunningTime(100_000),
         since: RunningTime(100_000),
         off_millis: 0,
+        later_off_millis: 0,
         first: None,
         base_index: 0,
         reservation: None,
@@ -200,8 +201,14 @@ fn promise_to_another(address: VpnAddress) -> Command {
         classes: Default::default(),
         names: RequestedNames::Unsaid,
     };
-    let merge =
-        Merge { record, follows: 0, sent_at: RunningTime(200_000), is_over: false, off_millis: 0 };
+    let merge = Merge {
+        record,
+        follows: 0,
+        sent_at: RunningTime(200_000),
+        is_over: false,
+        off_millis: 0,
+        sent_wall: None,
+    };
     Command::Merge(Box::new(merge))
 }
 

@@ -17,9 +17,13 @@ use crate::{
     JournalKind, JournalRecord, Layout, LeaseEnd, Merge, Merged, Outcome, Ownership, PastTime,
     Refusal, Reserved, RunningTime, Timestamp, Version, waits_for_unseen_in,
 };
+use std::ops::RangeInclusive;
 
 /// The version from which a transaction's time includes the time for which its member was off.
 const TRUE_CLTT_SINCE: Version = Version(8);
+
+/// The plausible delays of a merge. A shorter one is noise, and a longer one is a wrong clock.
+const TRANSIT_MILLIS: RangeInclusive<i64> = 1_000..=60_000;
 
 /// A journal record with its times converted to the log's time.
 struct Arrived {
@@ -50,8 +54,12 @@ enum Meeting {
 }
 
 impl Arrived {
-    fn at(globals: &Globals, merge: Merge) -> Arrived {
+    fn at(globals: &Globals, mut merge: Merge) -> Arrived {
         let now = globals.log_time.at;
+        if globals.version < PastTime::EXACT_SINCE {
+            merge.record.later_off_millis = 0;
+        }
+        let transit_millis = transit_millis(&merge, globals.log_time.wall);
         let span =
             (globals.version >= HeldSince::SINCE).then(|| Span::of(&merge, globals.log_time.wall));
         let Merge { record, sent_at, is_over, .. } = merge;
@@ -66,7 +74,8 @@ impl Arrived {
             Some(span) if globals.version >= PastTime::EXACT_SINCE => {
                 let first = record.first.map_or(record.since, |first| first.at);
                 let began = span.begin.plus_millis(record.since.millis_since(first));
-                [span.last, began.min(span.last)].map(|wall| clock.past_time_of(wall, log_time))
+                [span.last, began.min(span.last)]
+                    .map(|wall| clock.past_time_of(wall.plus_millis(-transit_millis), log_time))
             }
             Some(span) if globals.version >= TRUE_CLTT_SINCE => {
                 [clock.moment_of(span.last, log_time), since].map(PastTime::at)
@@ -100,6 +109,13 @@ impl Arrived {
             && binding.promised_by == self.record.member
             && self.cltt_bound.is_some_and(|bound| binding.cltt <= bound)
     }
+}
+
+/// Returns the time that a merge took to reach the leader, whose wall clock then showed `arrived`.
+// [AV-T2] Without it, a transaction would look newer by that time.
+fn transit_millis(merge: &Merge, arrived: Timestamp) -> i64 {
+    let measured = merge.sent_wall.map(|sent| arrived.millis_since(sent));
+    measured.filter(|millis| TRANSIT_MILLIS.contains(millis)).unwrap_or(0)
 }
 
 impl<T: LedgerTable> Applying<'_, T> {

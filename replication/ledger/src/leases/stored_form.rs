@@ -85,7 +85,7 @@ macro_rules! read_by {
 /// A record with `details` between two lists of fields. Fields after `without` are not stored.
 macro_rules! with_details {
     ($record:ident by $client:ident: $($before:ident)*; $($after:ident)*
-        $(; without $skipped:ident)?) => {
+        $(; without $($skipped:ident)+)?) => {
         impl Serialize for $record {
             fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
                 check_family(&self.$client, self.details.v6().is_some())?;
@@ -103,7 +103,7 @@ macro_rules! with_details {
                 $(let $before = next(&mut fields)?;)*
                 let details = read_details(&$client, &mut fields)?;
                 $(let $after = next(&mut fields)?;)*
-                Ok($record { $($before,)* details, $($after,)* $($skipped: Default::default())? })
+                Ok($record { $($before,)* details, $($after,)* $($($skipped: Default::default(),)+)? })
             }
         );
     };
@@ -146,7 +146,7 @@ with_details! {
 }
 with_details! {
     JournalRecord by client: member session sequence kind address client hardware until cltt since
-        off_millis base_index reservation giaddr; classes names; without first
+        off_millis base_index reservation giaddr; classes names; without first later_off_millis
 }
 with_tail! {
     ClientDnsNames by client: client; records

@@ -95,8 +95,12 @@ pub struct JournalRecord {
     pub cltt: RunningTime,
     /// The moment since which the client has had the address.
     pub since: RunningTime,
-    /// The milliseconds for which the member's machine had been off until then, over all its boots.
+    /// The milliseconds for which the member's machine had been off, over all its boots, when the
+    /// promise that ends at `until` was made.
     pub off_millis: u64,
+    /// The further time off before the last transaction, if that made a shorter promise. Versions
+    /// before 9 do not store it.
+    pub later_off_millis: u64,
     /// [`Binding::changed_index`] of the address in the member's ledger, 0 if it had no binding.
     /// Changes of the address up to this log index are older than this record.
     pub base_index: u64,
@@ -112,6 +116,13 @@ pub struct JournalRecord {
     pub names: RequestedNames,
     /// The first transaction of this holding that the journal has had. Version 6 does not store it.
     pub first: Option<FirstTransaction>,
+}
+
+impl JournalRecord {
+    /// The milliseconds for which the machine had been off at the last transaction.
+    pub fn off_millis_at_cltt(&self) -> u64 {
+        self.off_millis.saturating_add(self.later_off_millis)
+    }
 }
 
 /// The moment at which a journal got its first record of a holding.
@@ -143,6 +154,9 @@ pub struct Merge {
     /// [`JournalRecord::off_millis`] when the record was sent. Version 6 does not store it.
     #[serde(skip)]
     pub off_millis: u64,
+    /// The cluster's wall time when the record was sent. Versions before 9 do not store it.
+    #[serde(skip)]
+    pub sent_wall: Option<Timestamp>,
 }
 
 /// The result of a merge.

@@ -6,13 +6,15 @@ use crate::{Binding, LedgerView, PastTime, Timestamp, WallClock};
 /// against those of other servers.
 const UNKNOWN_OUTAGE_MILLIS: i64 = 30 * 86_400_000;
 
-/// The other clocks minus the log time at the last transaction of a journal record, in milliseconds.
+/// Relates the times of a journal record to those of the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct JournalOffsets {
-    /// The cluster's wall time.
+    /// The cluster's wall time minus the log time at the last transaction, in milliseconds.
     pub wall_millis: i64,
-    /// The member's running time.
+    /// The same for the member's running time.
     pub running_millis: i64,
+    /// The end of the same client's promise in the log, or 0 if there is none.
+    pub logged_until: Timestamp,
 }
 
 /// Converts the times of one binding to the cluster's wall time.
@@ -87,14 +89,25 @@ impl Present {
         moment.plus_millis(self.wall.millis_since(self.lease))
     }
 
+    /// The end of a binding's state on the present lease clock.
+    // [AV-T2] A journal record ends by the running time, and never before a committed promise.
+    #[inline]
+    pub fn end_of(self, binding: &Binding, view: &impl LedgerView) -> Timestamp {
+        let Some(offsets) = view.journal_offsets(binding) else { return binding.until };
+        binding.until.plus_millis(self.jumped_millis(offsets).max(0)).max(offsets.logged_until)
+    }
+
+    /// The lease clock jumps when a member with a journal catches up. Its running time does not.
+    fn jumped_millis(self, then: JournalOffsets) -> i64 {
+        self.running_offset_millis.map_or(0, |now| then.running_millis.saturating_sub(now))
+    }
+
     /// The wall time from which the age of a past time is counted. In doubt it is early, because
     /// a late one would make an outdated record look like the newest.
     // [AV-T4] No wall clock makes an age smaller than the lease clock has measured.
     #[inline]
     pub fn time_of(self, time: PastTime, times: &BindingTimes<'_>) -> Timestamp {
-        // The lease clock jumps when a member with a journal catches up. Its running time does not.
-        let offsets = times.offsets_at(time.log_time()).zip(self.running_offset_millis);
-        let jumped = offsets.map_or(0, |(then, now)| then.running_millis.saturating_sub(now));
+        let jumped = times.offsets_at(time.log_time()).map_or(0, |then| self.jumped_millis(then));
         let measured = times.past(time).min(self.deadline(time.log_time()).plus_millis(jumped));
         match self.unknown_outage_after {
             Some(boot) if time.log_time() <= boot => measured.plus_millis(-UNKNOWN_OUTAGE_MILLIS),
@@ -111,7 +124,8 @@ mod tests {
     #[test]
     fn a_jump_of_the_lease_clock_does_not_age_a_journal_record() {
         // The record is 5 s old. Since then, entries have moved the lease clock forward by 20 s.
-        let offsets = JournalOffsets { wall_millis: 20_000, running_millis: 0 };
+        let offsets =
+            JournalOffsets { wall_millis: 20_000, running_millis: 0, logged_until: Timestamp(0) };
         let (clock, recorded) = (WallClock::default(), Timestamp::from_seconds(100));
         let times = BindingTimes { clock: &clock, journaled: Some((recorded, offsets)) };
         let now = Present {

@@ -7,11 +7,11 @@ use replication_ledger::{
     RunningTime, Settings, Subnet, Timestamp, Vpn, VpnNumber, apply,
 };
 
-const A: MemberId = MemberId(1);
-const B: MemberId = MemberId(2);
+pub(super) const A: MemberId = MemberId(1);
+pub(super) const B: MemberId = MemberId(2);
 const NOW: u64 = 1_000_000;
 
-fn ip(last: u8) -> LeaseKey {
+pub(super) fn ip(last: u8) -> LeaseKey {
     LeaseKey::global(Ipv4Addr::new(10, 0, 0, last))
 }
 
@@ -23,11 +23,11 @@ fn hardware(client: u8) -> HardwareAddress {
     HardwareAddress::new(1, &[2, 0, 0, 0, 0, client])
 }
 
-fn client(number: u8) -> ClientKey {
+pub(super) fn client(number: u8) -> ClientKey {
     ClientKey::from_hardware(&hardware(number))
 }
 
-fn bind(address: u8, number: u8) -> Bind {
+pub(super) fn bind(address: u8, number: u8) -> Bind {
     let reservation = (address == 9).then(|| ReservationKey::Hardware(hardware(42)));
     Bind {
         address: ip(address),
@@ -64,7 +64,7 @@ fn in_red(address: u8, number: u8) -> Bind {
 
 /// The committed state. A owns .1 to .4, and B owns .5 to .8. Client 1 has .1, client 2 had .2 and
 /// released it, and client 5 has .5.
-fn applied() -> (ReferenceTable, u64) {
+pub(super) fn applied() -> (ReferenceTable, u64) {
     let mut table = ReferenceTable::default();
     let mut index = 0;
     let mut commit = |sender: MemberId, command: Command| {
@@ -92,7 +92,7 @@ fn applied() -> (ReferenceTable, u64) {
 }
 
 /// The clocks so many seconds after the ledger was filled. The machine had run for 1,000 s then.
-fn at(seconds: u64) -> PromiseTime {
+pub(super) fn at(seconds: u64) -> PromiseTime {
     PromiseTime {
         boot: BootTime(i64::try_from(seconds).expect("small") * 1000),
         lease: Timestamp::from_seconds(NOW + seconds),
@@ -104,14 +104,14 @@ fn at(seconds: u64) -> PromiseTime {
 }
 
 /// Member A while it serves without a quorum.
-struct IsolatedMember {
-    table: ReferenceTable,
-    journal: Journal,
-    isolated: Isolated,
+pub(super) struct IsolatedMember {
+    pub(super) table: ReferenceTable,
+    pub(super) journal: Journal,
+    pub(super) isolated: Isolated,
 }
 
 impl IsolatedMember {
-    fn new(unconfirmed: &[Command], barred: Vec<KeyRange>) -> IsolatedMember {
+    pub(super) fn new(unconfirmed: &[Command], barred: Vec<KeyRange>) -> IsolatedMember {
         let (table, _) = applied();
         let mut narrowing = Narrowing::default();
         narrowing.by_log(unconfirmed);
@@ -126,7 +126,7 @@ impl IsolatedMember {
     }
 
     /// Makes and records a promise that the rules permit.
-    fn promise(&mut self, bind: &Bind, seconds: u64) -> JournalRecord {
+    pub(super) fn promise(&mut self, bind: &Bind, seconds: u64) -> JournalRecord {
         let promise = self.isolated.promise(
             &self.table,
             &self.journal,

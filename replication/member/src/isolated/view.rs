@@ -3,6 +3,7 @@
 
 use super::Isolated;
 use crate::journal::{Journal, Key};
+use crate::unapplied_leases::UnappliedLeases;
 use replication_ledger::{
     Binding, BindingKey, BindingState, Claim, ClassNumber, ClientKey, Globals, HardwareAddress,
     HostTable, JournalOffsets, KeyRange, LeaseKey, LedgerView, Line, LineCounts, MemberId,
@@ -18,6 +19,8 @@ pub(crate) struct JournalView<'a, V> {
     me: MemberId,
     /// Set while the member is isolated.
     isolated: Option<&'a Isolated>,
+    /// Set only in a view for leasequeries.
+    unapplied: Option<&'a UnappliedLeases>,
 }
 
 impl<'a, V: LedgerView> JournalView<'a, V> {
@@ -27,15 +30,65 @@ impl<'a, V: LedgerView> JournalView<'a, V> {
         me: MemberId,
         isolated: Option<&'a Isolated>,
     ) -> JournalView<'a, V> {
-        JournalView { applied, journal, me, isolated }
+        JournalView { applied, journal, me, isolated, unapplied: None }
+    }
+
+    /// Makes this a view for leasequeries, which also shows these leases while they are pending.
+    pub(crate) fn reporting(self, unapplied: &'a UnappliedLeases) -> JournalView<'a, V> {
+        JournalView { unapplied: Some(unapplied), ..self }
     }
 
     fn journaled(&self, address: LeaseKey) -> Option<&Binding> {
-        self.journal.shown(self.applied, self.me, address)
+        if self.unapplied.is_none() {
+            return self.journal.shown(self.applied, self.me, address);
+        }
+        let record = self.journal.reported(self.applied, self.me, address);
+        let is_newest = |unapplied: &&Binding| {
+            record.or(self.applied.binding(address)).is_none_or(|known| {
+                // An entry may have the time of the one before it.
+                known.cltt < unapplied.cltt
+                    || record.is_none() && known.changed_index == unapplied.changed_index
+            })
+        };
+        self.unapplied_binding(address).filter(is_newest).or(record)
+    }
+
+    fn pending(&self) -> Option<&'a UnappliedLeases> {
+        self.unapplied.filter(|unapplied| unapplied.are_pending(self.applied))
+    }
+
+    fn unapplied_binding(&self, address: LeaseKey) -> Option<&Binding> {
+        self.pending()?.get(address)
+    }
+
+    fn unapplied_from(&self, first: LeaseKey) -> impl Iterator<Item = &Binding> {
+        self.pending().into_iter().flat_map(move |unapplied| unapplied.bindings_from(first))
+    }
+
+    /// Addresses from `first` on that may differ from the applied state, ascending.
+    fn addresses_from(&self, first: LeaseKey) -> impl Iterator<Item = LeaseKey> {
+        let unapplied = self.unapplied_from(first).map(|binding| binding.address);
+        union(self.journal.addresses_from(first), unapplied)
+    }
+
+    /// Those of them that had no committed binding.
+    fn new_addresses(&self, first: LeaseKey) -> impl Iterator<Item = LeaseKey> {
+        let unapplied = self.unapplied_from(first).filter(|binding| binding.changed_index == 0);
+        union(self.journal.new_addresses(first), unapplied.map(|binding| binding.address))
+    }
+
+    /// Those of them that may have this key, unless the applied state finds them by it.
+    fn addresses_by(
+        &self,
+        key: Key<'_>,
+        first: LeaseKey,
+    ) -> impl Iterator<Item = LeaseKey> + use<'a, V> {
+        let unapplied = self.pending().map(|unapplied| unapplied.addresses_by(key, first));
+        union(self.journal.addresses_by(key, first), unapplied.into_iter().flatten())
     }
 
     pub(crate) fn journaled_from(&self, first: LeaseKey) -> impl Iterator<Item = &Binding> + '_ {
-        self.journal.addresses_from(first).filter_map(|address| self.journaled(address))
+        self.addresses_from(first).filter_map(|address| self.journaled(address))
     }
 
     /// See [`MemberView::copy_new_records`](crate::MemberView::copy_new_records).
@@ -48,7 +101,7 @@ impl<'a, V: LedgerView> JournalView<'a, V> {
     ) -> Option<LeaseKey> {
         let addresses: &mut dyn Iterator<Item = LeaseKey> = match key {
             Some(key) => &mut self.indexed(key, first),
-            None => &mut self.journal.addresses_from(first),
+            None => &mut self.addresses_from(first),
         };
         let records = addresses.take(limit).filter_map(|address| self.journaled(address));
         let wanted = records.filter(|it| key.map_or(it.is_ipv4(), |key| key.matches(it)));
@@ -63,7 +116,7 @@ impl<'a, V: LedgerView> JournalView<'a, V> {
             BindingKey::RemoteId(id) => Key::RemoteId(id),
             BindingKey::RelayId(id) => Key::RelayId(id),
         };
-        self.journal.addresses_by(key, first)
+        self.addresses_by(key, first)
     }
 
     /// True if the address has no committed binding, or one of another client or line.
@@ -85,7 +138,7 @@ impl<'a, V: LedgerView> JournalView<'a, V> {
             Some(journaled) => Some(journaled).filter(|journaled| key.matches(journaled)),
             None => Some(binding),
         });
-        let new = self.journal.addresses_by(key, LeaseKey::FIRST).filter_map(move |address| {
+        let new = self.addresses_by(key, LeaseKey::FIRST).filter_map(move |address| {
             let found_already = self.applied.binding(address).is_some_and(|b| key.matches(b));
             let journaled = self.journaled(address).filter(|journaled| key.matches(journaled));
             journaled.filter(|_| !found_already)
@@ -104,7 +157,15 @@ impl<V: LedgerView> LedgerView for JournalView<'_, V> {
     }
 
     fn journal_offsets(&self, binding: &Binding) -> Option<JournalOffsets> {
-        self.journal.offsets(binding)
+        let offsets = self.journal.offsets(binding)?;
+        let is_same_promise = |logged: &&Binding| {
+            [logged, binding].iter().all(|either| either.state == BindingState::Active)
+                && logged.client == binding.client
+        };
+        let logged =
+            [self.applied.binding(binding.address), self.unapplied_binding(binding.address)];
+        let ends = logged.into_iter().flatten().filter(is_same_promise).map(|logged| logged.until);
+        Some(JournalOffsets { logged_until: ends.max().unwrap_or(Timestamp(0)), ..offsets })
     }
 
     fn bindings_of_client<'a>(
@@ -161,23 +222,15 @@ impl<V: LedgerView> LedgerView for JournalView<'_, V> {
         // A journal record has no log index of its own. It keeps the index of the binding that it
         // changed, or 0 if there was none.
         let (index, last) = after;
-        let new = (index == 0).then(|| self.journal.new_addresses(last)).into_iter().flatten();
+        let new = (index == 0).then(|| self.new_addresses(last)).into_iter().flatten();
         let new = new.filter(move |it| *it != last).filter_map(|address| self.journaled(address));
         let applied = self.applied.bindings_changed_after(after);
         new.chain(applied.map(|binding| self.journaled(binding.address).unwrap_or(binding)))
     }
 
     fn bindings_from(&self, first: LeaseKey) -> impl Iterator<Item = &Binding> + '_ {
-        let mut applied =
-            self.applied.bindings_from(first).map(|binding| binding.address).peekable();
-        let mut journaled = self.journal.addresses_from(first).peekable();
-        std::iter::from_fn(move || {
-            let next = applied.peek().into_iter().chain(journaled.peek()).min().copied()?;
-            applied.next_if_eq(&next);
-            journaled.next_if_eq(&next);
-            Some(next)
-        })
-        .filter_map(|address| self.binding(address))
+        let applied = self.applied.bindings_from(first).map(|binding| binding.address);
+        union(applied, self.addresses_from(first)).filter_map(|address| self.binding(address))
     }
 
     fn held_in_class(&self, class: ClassNumber) -> u64 {
@@ -252,4 +305,18 @@ impl<V: LedgerView> JournalView<'_, V> {
         let parts = self.globals().ownership.within(range);
         parts.filter(move |(_, of)| *of == Ownership::Owned(owner)).map(|(part, _)| part)
     }
+}
+
+/// Returns the addresses of two ascending lists, ascending and each once.
+fn union(
+    one: impl Iterator<Item = LeaseKey>,
+    other: impl Iterator<Item = LeaseKey>,
+) -> impl Iterator<Item = LeaseKey> {
+    let (mut one, mut other) = (one.peekable(), other.peekable());
+    std::iter::from_fn(move || {
+        let next = one.peek().into_iter().chain(other.peek()).min().copied()?;
+        one.next_if_eq(&next);
+        other.next_if_eq(&next);
+        Some(next)
+    })
 }

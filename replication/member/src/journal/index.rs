@@ -33,7 +33,7 @@ impl<V> ShardedMap<V> {
 
 /// An ordered set of addresses for each hash.
 #[derive(Clone, Debug, Default)]
-pub(super) struct AddressIndex {
+pub(crate) struct AddressIndex {
     /// The two lowest addresses, or the only one twice. A typical client has no more than that.
     lowest: ShardedMap<[LeaseKey; 2]>,
     /// All further addresses. No set is empty.
@@ -41,7 +41,7 @@ pub(super) struct AddressIndex {
 }
 
 impl AddressIndex {
-    pub(super) fn insert(&mut self, hash: u64, address: LeaseKey) {
+    pub(crate) fn insert(&mut self, hash: u64, address: LeaseKey) {
         let lowest = self.lowest.entry(hash).or_insert([address; 2]);
         if lowest.contains(&address) {
             return;
@@ -79,7 +79,7 @@ impl AddressIndex {
     }
 
     /// The addresses with this hash, ascending from `first`.
-    pub(super) fn range(&self, hash: u64, first: LeaseKey) -> impl Iterator<Item = LeaseKey> + '_ {
+    pub(crate) fn range(&self, hash: u64, first: LeaseKey) -> impl Iterator<Item = LeaseKey> + '_ {
         let (lowest, others): (&[LeaseKey], _) = match self.lowest.get(hash) {
             None => (&[], None),
             Some(pair) if pair[0] == pair[1] => (&pair[..1], None),

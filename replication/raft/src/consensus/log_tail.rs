@@ -10,8 +10,8 @@ use super::types::{Entry, Payload, voter_sets};
 use crate::error::Malformed;
 use bytes::Bytes;
 use parking_lot::Mutex;
-use replication_ledger::{Command, LeaseKey, MemberId};
-use replication_member::{Arrivals, AuthorityTerms, BootTime, Narrowing};
+use replication_ledger::{Batch, Command, LeaseKey, LedgerView, MemberId};
+use replication_member::{Arrivals, AuthorityTerms, BootTime, Narrowing, UnappliedLeases};
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -121,11 +121,36 @@ impl LogTail {
         narrowing: &mut Narrowing,
         applied_index: u64,
     ) -> Result<(), StorageError> {
-        for (_, entry) in self.entries.lock().range(applied_index + 1..) {
+        self.for_each_batch(applied_index, |_, batch| {
+            narrowing.by_log(batch.proposals.iter().flat_map(|proposal| &proposal.commands));
+        })
+    }
+
+    /// Returns the leases in the entries that are not applied yet.
+    ///
+    /// # Errors
+    /// If this program is too old for an entry.
+    pub(crate) fn leases(
+        &self,
+        applied: &impl LedgerView,
+    ) -> Result<UnappliedLeases, StorageError> {
+        let mut leases = UnappliedLeases::default();
+        self.for_each_batch(applied.globals().applied_index, |index, batch| {
+            leases.add(applied, index, batch);
+        })?;
+        Ok(leases)
+    }
+
+    fn for_each_batch(
+        &self,
+        after: u64,
+        mut visit: impl FnMut(u64, &Batch),
+    ) -> Result<(), StorageError> {
+        for (index, entry) in self.entries.lock().range(after + 1..) {
             if let TailEntry::Batch { bytes, .. } = entry
                 && let Some(batch) = CommittedBatch::decode(bytes).in_any_version()?
             {
-                narrowing.by_log(batch.proposals.iter().flat_map(|proposal| &proposal.commands));
+                visit(*index, &batch);
             }
         }
         Ok(())
@@ -211,7 +236,7 @@ fn ends_in(batch: &[u8]) -> Option<Vec<LeaseKey>> {
 mod tests {
     use super::*;
     use crate::consensus::types::EncodedBatch;
-    use replication_ledger::{Batch, LogTime, Proposal, Session, Version};
+    use replication_ledger::{LogTime, Proposal, Session, Version};
     use std::cell::Cell;
 
     thread_local! {

@@ -158,30 +158,14 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         let disk = DiskWorker::start(Arc::clone(&log), ends, on_failure).map_err(stopped)?;
         let disk = Arc::new(disk);
         let publication = Arc::new(first_publication(&member, &clocks, &*ledger));
-        let (applied_index, journal) = {
+        let (applied_index, merged) = {
             let view = ledger.view();
-            let globals = view.globals();
-            let standing = &publication.load().standing;
-            let now = standing.promise_time(clocks.boot(), clocks.wall(), globals.log_time);
-            (globals.applied_index, load_journal(&*log, &*view, me, now)?)
+            (view.globals().applied_index, merged_sequence(view.globals(), me))
         };
+        forget_merged_journal(&*log, merged)?;
         let proposals =
             ProposalGate::new(me, Arc::clone(&log), clocks.clone(), Arc::clone(&identity.version));
         let tail = Arc::new(LogTail::load(&*log, applied_index)?);
-        let journal = Arc::new(IsolatedPromises {
-            me,
-            ledger: Arc::clone(&ledger),
-            clocks: clocks.clone(),
-            tail: Arc::clone(&tail),
-            proposals: Arc::clone(&proposals),
-            marks: Arc::new(Mutex::new(Marks::load(me, found.barred))),
-            version: Arc::clone(&identity.version),
-            publication: Arc::clone(&publication),
-            disk,
-            // These records were just read from the disk, so all of them are durable.
-            durable_sequence: Arc::new(AtomicU64::new(journal.last_sequence())),
-            gate: Arc::new(RwLock::new(JournalGate::new(me, journal))),
-        });
         let change_listeners: Arc<ChangeListeners> = Arc::default();
         let (state_machine, started) = StateMachine::open(
             Arc::clone(&ledger),
@@ -204,6 +188,32 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         // Until openraft's core task has run, its metrics show term 0 and no members. The task
         // publishes the stored state before it answers its first request.
         raft.with_raft_state(|_| ()).await.map_err(stopped)?;
+        // By now, the entries that are known to be committed are applied again.
+        let gate = {
+            let view = ledger.view();
+            let standing = &publication.load().standing;
+            let now = standing.promise_time(clocks.boot(), clocks.wall(), view.globals().log_time);
+            let gate = JournalGate::new(me, load_journal(&*log, &*view, me, merged, now)?);
+            match found.repair.is_some_and(Repair::is_unproven) {
+                // It answers no leasequeries, and its unapplied log may be long.
+                true => gate,
+                false => gate.with_unapplied(tail.leases(&*view)?),
+            }
+        };
+        let journal = Arc::new(IsolatedPromises {
+            me,
+            ledger: Arc::clone(&ledger),
+            clocks: clocks.clone(),
+            tail: Arc::clone(&tail),
+            proposals: Arc::clone(&proposals),
+            marks: Arc::new(Mutex::new(Marks::load(me, found.barred))),
+            version: Arc::clone(&identity.version),
+            publication: Arc::clone(&publication),
+            disk,
+            // These records were just read from the disk, so all of them are durable.
+            durable_sequence: Arc::new(AtomicU64::new(gate.last_sequence())),
+            gate: Arc::new(RwLock::new(gate)),
+        });
         let leadership = leadership::watch::<RT, S>(&raft);
         let builder: Arc<EntryBuilder> = Arc::default();
         let sending = Arc::new(Sending {
@@ -322,14 +332,8 @@ fn first_publication(
     })
 }
 
-/// Loads the journal records that are not merged yet.
-fn load_journal(
-    log: &dyn LogStore,
-    view: &impl LedgerView,
-    me: MemberId,
-    now: PromiseTime,
-) -> Result<Journal, ReplicationError> {
-    let merged = merged_sequence(view.globals(), me);
+/// Deletes the journal if the ledger's image has merged all of it, which is up to this number.
+fn forget_merged_journal(log: &dyn LogStore, merged: u64) -> Result<(), ReplicationError> {
     let bounds = log.journal_bounds();
     // The list of a hand-over has numbers of its own.
     let is_list = marks::read::<bool>(log, marks::HAND_OVER)?.is_some();
@@ -339,6 +343,17 @@ fn load_journal(
         // their numbers, and would refuse the next one.
         log.forget_journal(merged)?;
     }
+    Ok(())
+}
+
+/// Loads the journal records after the number `merged`.
+fn load_journal(
+    log: &dyn LogStore,
+    view: &impl LedgerView,
+    me: MemberId,
+    merged: u64,
+    now: PromiseTime,
+) -> Result<Journal, ReplicationError> {
     let mut failure = None;
     let records = read_journal(log, merged).map_while(|record| match record {
         Ok(record) => Some(record),
@@ -347,6 +362,6 @@ fn load_journal(
             None
         }
     });
-    let journal = Journal::load(view, me, records, bounds.last_used, now);
+    let journal = Journal::load(view, me, records, log.journal_bounds().last_used, now);
     failure.map_or(Ok(journal), |error| Err(error.into()))
 }

@@ -110,7 +110,7 @@ impl<A: LeasequeryBackend> LeasequerySource for BackendSource<'_, A> {
     type Past = A::Past;
 
     fn with_view<R>(&self, look: impl for<'v> FnOnce(&A::View<'v>) -> R) -> R {
-        self.0.with_view(look)
+        self.0.with_view(|view| look(view.for_queries()))
     }
 
     fn past(&self, key: Option<&BindingKey>) -> Result<A::Past, PastUnreadable> {

@@ -12,10 +12,11 @@
 //! A bulk answer writes these options a million times. So this code must allocate no memory: values
 //! are written from the binding and the configuration into the message without copies in between.
 
+use super::times::ReportedTimes;
 use crate::policy::granted_times::GrantedTimes;
 use crate::policy::parameters::Parameters;
 use replication_ledger::{
-    Binding, BindingState, DraftNumbers, LeasequerySettings, Present, Settings, Timestamp,
+    Binding, BindingState, DraftNumbers, LeasequerySettings, LedgerView, Present, Settings,
 };
 use server_wire::{CodePoints, MessageWriter, OptionCode, OptionSet};
 
@@ -94,7 +95,7 @@ pub(crate) struct BindingOptions<'a> {
     pub(crate) binding: &'a Binding,
     /// The moment of answering.
     now: Present,
-    last_transaction: Timestamp,
+    times: ReportedTimes,
     /// The options that may be written.
     permitted: PermittedOptions,
     ends: Ends,
@@ -111,7 +112,8 @@ impl<'a> BindingOptions<'a> {
         settings: &'a Settings,
         permitted: PermittedOptions,
         ends: Ends,
-        (binding, last_transaction): (&'a Binding, Timestamp),
+        binding: &'a Binding,
+        times: ReportedTimes,
         now: Present,
     ) -> BindingOptions<'a> {
         let parameters = settings.subnet_of(binding.address).map(|subnet| {
@@ -120,17 +122,17 @@ impl<'a> BindingOptions<'a> {
             let vendor_class = Some(binding.details.vendor_class_identifier());
             Parameters::new(vendor_class, settings, subnet, reservation, binding.address.ip)
         });
-        BindingOptions { binding, now, last_transaction, permitted, ends, parameters }
+        BindingOptions { binding, now, times, permitted, ends, parameters }
     }
 
     /// True if the lease still runs.
     pub(crate) fn is_leased(&self) -> bool {
-        is_leased(self.binding, self.now.lease)
+        self.binding.state == BindingState::Active && self.times.until > self.now.lease
     }
 
     /// The seconds since the client's last transaction.
     pub(crate) fn age_seconds(&self) -> u32 {
-        self.now.wall.seconds_since(self.last_transaction)
+        self.now.wall.seconds_since(self.times.last_transaction)
     }
 
     /// Returns the seconds until T1 or T2. `None` if that time has passed, there is no lease, or
@@ -160,19 +162,20 @@ impl<'a> BindingOptions<'a> {
         let has_end = match (self.ends, binding.state) {
             (_, BindingState::Active) => self.is_leased(),
             // The quarantine of an address that a client found in use.
-            (Ends::OfStates, BindingState::Declined) => binding.until > self.now.lease,
+            (Ends::OfStates, BindingState::Declined) => self.times.until > self.now.lease,
             _ => false,
         };
         has_end.then(|| match binding.state {
-            BindingState::Active => binding.until.lease_seconds_left(self.now.lease),
-            _ => binding.until.seconds_since(self.now.lease),
+            BindingState::Active => self.times.until.lease_seconds_left(self.now.lease),
+            _ => self.times.until.seconds_since(self.now.lease),
         })
     }
 }
 
 /// True if the lease still runs, by the log time and by the clock, which may be slightly ahead.
-pub(crate) fn is_leased(binding: &Binding, now: Timestamp) -> bool {
-    binding.state == BindingState::Active && binding.until > now
+#[inline]
+pub(crate) fn is_leased(binding: &Binding, view: &impl LedgerView, now: Present) -> bool {
+    binding.state == BindingState::Active && now.end_of(binding, view) > now.lease
 }
 
 /// Writes this option of the binding if it has a value. `finish` returns the options that do not
@@ -251,7 +254,7 @@ pub fn code_points(numbers: &DraftNumbers) -> CodePoints {
 mod tests {
     use super::*;
     use crate::fixture::{self, Fixture, at};
-    use replication_ledger::LedgerView;
+    use replication_ledger::Timestamp;
     use server_wire::Message;
 
     const NOW: Timestamp = Timestamp(10_000_000);
@@ -266,8 +269,9 @@ mod tests {
         (binding.cltt, binding.until) = (replication_ledger::PastTime::at(NOW), NOW.lease_end(100));
         let settings = fixture::settings();
         let permitted = PermittedOptions::from_settings(&settings.leasequery);
-        let options =
-            BindingOptions::new(&settings, permitted, ends, (&binding, NOW), Present::at(NOW));
+        let now = Present::at(NOW);
+        let times = ReportedTimes::of(&binding, &fixture.table, now);
+        let options = BindingOptions::new(&settings, permitted, ends, &binding, times, now);
         let mut octets = Vec::new();
         let mut writer = MessageWriter::new(&mut octets, 0);
         OF_THE_LEASE.into_iter().for_each(|code| write_option(&mut writer, &options, code));

@@ -6,8 +6,8 @@ use crate::limits::ASSOCIATED_MAX;
 use crate::network_index::NetworkIndex;
 use crate::records::recent;
 use replication_ledger::{
-    Binding, Host, HostKey, LedgerView, PastTime, Reservation, Reserved, Settings, Subnet,
-    Timestamp, VpnAddress, VpnNumber,
+    Binding, Host, HostKey, LedgerView, PastTime, Present, Reservation, Reserved, Settings, Subnet,
+    VpnAddress, VpnNumber,
 };
 use replication_member::Gaps;
 
@@ -17,7 +17,7 @@ pub fn select<'v, V: LedgerView>(
     view: &'v V,
     query: &UdpQuery<'_>,
     vpn: VpnNumber,
-    now: Timestamp,
+    now: Present,
 ) -> Finding<'v> {
     if let UdpQuery::Address(ip) = query {
         return by_address(view, VpnAddress { vpn, ip: *ip }, now);
@@ -25,7 +25,7 @@ pub fn select<'v, V: LedgerView>(
     // [Q-20] [M-04] Without a lease the answer is UNKNOWN. UNASSIGNED is only for queries by
     // address.
     let found =
-        newest(view, query, |binding| binding.address.vpn == vpn && is_leased(binding, now));
+        newest(view, query, |binding| binding.address.vpn == vpn && is_leased(binding, view, now));
     found.map_or(Finding::Unknown, Finding::Active)
 }
 
@@ -40,12 +40,12 @@ pub(crate) fn select_last<'v, V: LedgerView>(
     query: &UdpQuery<'_>,
     vpn: VpnNumber,
     reservations: bool,
-    now: Timestamp,
+    now: Present,
 ) -> Finding<'v> {
     // An address that is no longer configured counts only while its lease runs. After that, another
     // server may use it.
     let counts = |binding: &Binding| {
-        let is_here = is_leased(binding, now) || is_managed(view, binding.address);
+        let is_here = is_leased(binding, view, now) || is_managed(view, binding.address);
         binding.address.vpn == vpn && binding.is_ipv4() && is_here
     };
     let found = match query {
@@ -57,7 +57,7 @@ pub(crate) fn select_last<'v, V: LedgerView>(
         _ => newest(view, query, counts),
     };
     match found {
-        Some(found) if is_leased(found.binding, now) => Finding::Active(found),
+        Some(found) if is_leased(found.binding, view, now) => Finding::Active(found),
         Some(found) => Finding::Past(found),
         // [L-30] Without the R flag, there is no data about an address or a client that was never
         // seen.
@@ -90,8 +90,9 @@ pub(crate) fn is_certain(
     gaps.may_deny(last)
 }
 
-fn by_address<V: LedgerView>(view: &V, address: VpnAddress, now: Timestamp) -> Finding<'_> {
-    if let Some(binding) = view.binding(address).filter(|it| it.is_ipv4() && is_leased(it, now)) {
+fn by_address<V: LedgerView>(view: &V, address: VpnAddress, now: Present) -> Finding<'_> {
+    let is_running = |binding: &&Binding| binding.is_ipv4() && is_leased(binding, view, now);
+    if let Some(binding) = view.binding(address).filter(is_running) {
         // The address is leased now.
         return Finding::Active(FoundBinding { binding, associated: Vec::new() });
     }

@@ -2,32 +2,35 @@
 //!
 //! All dialects and transports of both families take their ages from here [AV-T4].
 
-use super::binding_options::is_leased;
 use replication_ledger::{
     Binding, BindingState, BindingTimes, LedgerView, PastTime, Present, Timestamp,
 };
 use replication_member::LateChanges;
 use std::ops::RangeInclusive;
 
-/// The past times of one binding, in the cluster's wall time.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The times of one binding.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ReportedTimes {
-    /// The client's last transaction.
+    /// The client's last transaction, in the cluster's wall time.
     pub(crate) last_transaction: Timestamp,
-    /// The beginning of the present state.
+    /// The beginning of the present state, in the cluster's wall time.
     pub(crate) state_since: Timestamp,
+    /// The end of the promise or quarantine, on the lease clock.
+    pub(crate) until: Timestamp,
 }
 
 impl ReportedTimes {
     #[inline]
     pub(crate) fn of(binding: &Binding, view: &impl LedgerView, now: Present) -> ReportedTimes {
+        let until = now.end_of(binding, view);
         // If the expiry is not committed yet, the state began at the end of the lease.
-        let has_run_out = binding.state == BindingState::Active && !is_leased(binding, now.lease);
+        let has_run_out = binding.state == BindingState::Active && until <= now.lease;
         let began = if has_run_out { PastTime::at(binding.until) } else { binding.state_began() };
         let times = BindingTimes::of(binding, view);
         ReportedTimes {
             last_transaction: now.time_of(binding.cltt, &times),
             state_since: now.time_of(began, &times),
+            until,
         }
     }
 }
@@ -90,7 +93,8 @@ impl Changes {
     pub(crate) fn include(&self, binding: &Binding, view: &impl LedgerView, now: Present) -> bool {
         // An age that is in doubt must not hide a change.
         let now = Present { unknown_outage_after: None, ..now };
-        let ReportedTimes { last_transaction, state_since } = ReportedTimes::of(binding, view, now);
+        let ReportedTimes { last_transaction, state_since, .. } =
+            ReportedTimes::of(binding, view, now);
         [last_transaction, state_since].iter().any(|time| self.times.contains(time))
             || self.late.iter().any(|indexes| indexes.contains(&binding.changed_index))
     }

@@ -144,6 +144,7 @@ pub(crate) fn journal_record() -> JournalRecord {
         cltt: RunningTime(1_000),
         since: RunningTime(500),
         off_millis: 70_000,
+        later_off_millis: 0,
         first: None,
         base_index: 17,
         reservation: Some(ReservationKey::Hardware(hardware)),

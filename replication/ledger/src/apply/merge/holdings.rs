@@ -40,7 +40,7 @@ impl Span {
             Some(first) => moment(first.at, first.off_millis),
             None => moment(record.since, record.off_millis),
         };
-        let last = moment(record.cltt, record.off_millis).max(begin);
+        let last = moment(record.cltt, record.off_millis_at_cltt()).max(begin);
         let end = match record.kind {
             JournalKind::Promise => moment(record.until, record.off_millis).max(last),
             JournalKind::Release | JournalKind::Decline => last,

@@ -109,7 +109,14 @@ impl Cluster {
     fn sent(&self, record: JournalRecord) -> Command {
         let (follows, sent_at) = (record.sequence - 1, ran(self.now - NOW));
         let is_over = record.until <= sent_at;
-        Command::Merge(Box::new(Merge { record, follows, sent_at, is_over, off_millis: 0 }))
+        Command::Merge(Box::new(Merge {
+            record,
+            follows,
+            sent_at,
+            is_over,
+            off_millis: 0,
+            sent_wall: None,
+        }))
     }
 
     fn next(&self, member: MemberId) -> u64 {
@@ -164,6 +171,7 @@ fn promise(
         details: Details::relayed(vec![1, 1, number].into()),
         classes: Default::default(),
         names: requested_names(number),
+        later_off_millis: 0,
         first: None,
     }
 }

@@ -211,9 +211,11 @@ pub(super) fn merge_of(seen: Binding, kind: JournalKind, until: RunningTime) -> 
         details: seen.details,
         classes: seen.classes,
         names: RequestedNames::Unsaid,
+        later_off_millis: 0,
         first: None,
     };
-    let merge = Merge { record, follows: 0, sent_at: now, is_over: false, off_millis: 0 };
+    let merge =
+        Merge { record, follows: 0, sent_at: now, is_over: false, off_millis: 0, sent_wall: None };
     Command::Merge(merge.into())
 }
 

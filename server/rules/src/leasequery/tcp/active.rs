@@ -160,8 +160,9 @@ impl ActiveQuery {
             let catch_up = self.catch_up.as_ref();
             catch_up.is_none_or(|catch_up| catch_up.changes.include(binding, view, context.now))
         };
+        let is_leased = is_leased(binding, view, context.now);
         // [AV-I6] The expiry of a lease whose renewal may be lost is not reported.
-        let is_known = is_leased(binding, context.now.lease) || gaps.may_deny(Some(binding));
+        let is_known = is_leased || gaps.may_deny(Some(binding));
         match &mut self.follower {
             _ if !is_known || !is_news(binding) => 0,
             Follower::V4 { scope, .. }
@@ -173,8 +174,7 @@ impl ActiveQuery {
                 let free =
                     state_while_free(view.globals().ownership.of(binding.address), now.me.id);
                 // Only the present state is sent, and none of the states in between.
-                let state =
-                    AddressState::from_binding(Some(binding), free, now.me.id, context.now.lease);
+                let state = AddressState::from_binding(Some(binding), free, now.me.id, is_leased);
                 // The message is the same as in the answer to a bulk query. Ended
                 // leases are sent, too.
                 let found = Found { address: binding.address, binding: Some(binding), free };

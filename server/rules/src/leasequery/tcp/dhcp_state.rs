@@ -1,7 +1,6 @@
 //! The state of an address as RFC 6926 section 6.2.7 defines it.
 
-use crate::leasequery::binding_options::is_leased;
-use replication_ledger::{Binding, BindingState, MemberId, Ownership, Timestamp};
+use replication_ledger::{Binding, BindingState, MemberId, Ownership};
 use server_wire::DhcpState;
 
 /// The state of one address at one time.
@@ -15,12 +14,12 @@ pub(crate) struct AddressState {
 
 impl AddressState {
     /// Returns the state of the address with this binding. `free` is its state while no client has
-    /// it, see [`state_while_free`].
+    /// it, see [`state_while_free`]. `is_leased` if its lease runs.
     pub(crate) fn from_binding(
         binding: Option<&Binding>,
         free: DhcpState,
         me: MemberId,
-        now: Timestamp,
+        is_leased: bool,
     ) -> AddressState {
         let Some(binding) = binding else {
             return AddressState { dhcp_state: free, is_remote: false };
@@ -28,7 +27,7 @@ impl AddressState {
         // [B-40] This is the closest of the eight states. The quarantine after a decline is
         // ABANDONED.
         let dhcp_state = match binding.state {
-            BindingState::Active if is_leased(binding, now) => DhcpState::Active,
+            BindingState::Active if is_leased => DhcpState::Active,
             BindingState::Active | BindingState::Expired => DhcpState::Expired,
             BindingState::Released => DhcpState::Released,
             BindingState::Declined => DhcpState::Abandoned,
@@ -62,31 +61,25 @@ mod tests {
     // proves [B-37] [B-40]
     #[test]
     fn every_state_of_a_binding_has_its_dhcp_state() {
-        let now = Timestamp::from_seconds(1000);
-        let check = |state, until: u64, expected: DhcpState| {
-            let binding = Binding {
-                state,
-                until: Timestamp::from_seconds(until),
-                promised_by: MemberId(1),
-                ..contract::sample()
-            };
+        let check = |state, runs: bool, expected: DhcpState| {
+            let binding = Binding { state, promised_by: MemberId(1), ..contract::sample() };
             let found =
-                AddressState::from_binding(Some(&binding), DhcpState::Remote, MemberId(1), now);
+                AddressState::from_binding(Some(&binding), DhcpState::Remote, MemberId(1), runs);
             assert_eq!(found.dhcp_state, expected, "{state}");
             assert!(!found.is_remote);
             assert!(
-                AddressState::from_binding(Some(&binding), found.dhcp_state, MemberId(2), now)
+                AddressState::from_binding(Some(&binding), found.dhcp_state, MemberId(2), runs)
                     .is_remote
             );
         };
-        check(BindingState::Active, 1001, DhcpState::Active);
-        check(BindingState::Active, 900, DhcpState::Expired);
-        check(BindingState::Expired, 900, DhcpState::Expired);
-        check(BindingState::Released, 1001, DhcpState::Released);
-        check(BindingState::Declined, 1001, DhcpState::Abandoned);
-        check(BindingState::Reset, 900, DhcpState::Reset);
-        check(BindingState::Free, 900, DhcpState::Remote);
-        let never = AddressState::from_binding(None, DhcpState::Available, MemberId(1), now);
+        check(BindingState::Active, true, DhcpState::Active);
+        check(BindingState::Active, false, DhcpState::Expired);
+        check(BindingState::Expired, false, DhcpState::Expired);
+        check(BindingState::Released, true, DhcpState::Released);
+        check(BindingState::Declined, true, DhcpState::Abandoned);
+        check(BindingState::Reset, false, DhcpState::Reset);
+        check(BindingState::Free, false, DhcpState::Remote);
+        let never = AddressState::from_binding(None, DhcpState::Available, MemberId(1), false);
         assert_eq!(never.dhcp_state, DhcpState::Available);
     }
 

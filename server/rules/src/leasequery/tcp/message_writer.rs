@@ -131,7 +131,8 @@ impl AnswerTemplate {
                 &context.globals.settings,
                 context.permitted,
                 ends,
-                (binding, times.last_transaction),
+                binding,
+                times,
                 context.now,
             )
         });

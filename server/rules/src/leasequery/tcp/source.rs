@@ -10,8 +10,8 @@ pub trait LeasequerySource {
     /// A snapshot of the ledger.
     type Past: PastView;
 
-    /// Calls `look` with the present ledger. No entry is applied meanwhile, so `look` must be
-    /// quick. It reads some hundred bindings, and never the disk.
+    /// Calls `look` with the present ledger, as [`LedgerView::for_queries`] returns it. No entry is
+    /// applied meanwhile, so `look` must be quick. It reads some hundred bindings, and never the disk.
     fn with_view<R>(&self, look: impl for<'v> FnOnce(&Self::View<'v>) -> R) -> R;
 
     /// Takes a snapshot for a query by `key`, or for all IPv4 addresses. The view in

@@ -16,7 +16,7 @@ use access::Requestor;
 use authentication::Seal;
 use replication_ledger::{
     LeasequeryDialect, LeasequerySecret, LeasequerySettings, LedgerView, Present, Settings,
-    Timestamp, VpnAddress, VpnNumber,
+    VpnAddress, VpnNumber,
 };
 use replication_member::Currency;
 use server_wire::{
@@ -67,8 +67,8 @@ pub struct AnswerPlan<'m> {
     secrets: &'m [LeasequerySecret],
     server_identifier: Ipv4Addr,
     now: Present,
-    /// The last transaction of the binding that was found.
-    last_transaction: Timestamp,
+    /// The times of the binding that was found.
+    times: ReportedTimes,
     /// The authentication of the answer, if it has one.
     seal: Option<Seal<'m>>,
 }
@@ -131,8 +131,8 @@ impl<'m> AnswerPlan<'m> {
     /// Returns the options about the binding that was found.
     fn options_of<'b>(&'b self, found: &FoundBinding<'b>) -> BindingOptions<'b> {
         let permitted = PermittedOptions::from_settings(self.leasequery());
-        let binding = (found.binding, self.last_transaction);
-        BindingOptions::new(self.settings, permitted, Ends::OfLeases, binding, self.now)
+        let AnswerPlan { settings, times, now, .. } = *self;
+        BindingOptions::new(settings, permitted, Ends::OfLeases, found.binding, times, now)
     }
 
     fn is_asked_for(&self, wanted: OptionCode) -> bool {
@@ -189,13 +189,14 @@ pub(crate) fn decide<'m, V: LedgerView>(
     let Some(Scope::Vpn(vpn)) = Scope::from_message(message) else {
         return Err(DropReason::QueryVpn);
     };
-    let (view, knowledge, now) = (context.view, context.knowledge, context.knowledge.now);
+    let (view, knowledge, now) =
+        (context.view.for_queries(), context.knowledge, context.knowledge.now);
     let finding = match dialect {
         UdpDialect::Lq01 => {
             let reservations = lq01::wants_reservations(leasequery, message);
-            select_last(view, context.index, &query, vpn, reservations, now.lease)
+            select_last(view, context.index, &query, vpn, reservations, now)
         }
-        UdpDialect::Rfc4388 | UdpDialect::Rfc6148 => select(view, &query, vpn, now.lease),
+        UdpDialect::Rfc4388 | UdpDialect::Rfc6148 => select(view, &query, vpn, now),
     };
     // [AV-I6] These dialects have no error reply, and DHCPLEASEUNKNOWN is cached. A requestor that
     // gets no reply keeps its data and asks again (RFC 4388 section 6.6).
@@ -204,11 +205,11 @@ pub(crate) fn decide<'m, V: LedgerView>(
     {
         return Err(DropReason::QueryDataIncomplete);
     }
-    let last_transaction = match &finding {
+    let times = match &finding {
         Finding::Active(found) | Finding::Past(found) => {
-            ReportedTimes::of(found.binding, view, now).last_transaction
+            ReportedTimes::of(found.binding, view, now)
         }
-        _ => now.wall,
+        _ => ReportedTimes::default(),
     };
     // A lease outlives the configuration of its VPN. Without the option, it would look global.
     let is_used = vpn == VpnNumber::GLOBAL
@@ -227,7 +228,7 @@ pub(crate) fn decide<'m, V: LedgerView>(
         secrets: context.index.leasequery_secrets(),
         server_identifier,
         now,
-        last_transaction,
+        times,
         seal: None,
     })
 }

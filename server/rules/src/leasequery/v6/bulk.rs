@@ -84,7 +84,7 @@ impl<P: PastView> BulkQuery6<P> {
         let has_more = source.with_view(|view| {
             // A query with times fills a gap of an active one, so it also reports ended leases.
             let is_reported = |binding: &Binding| {
-                (filter.is_by_time() || is_leased(binding, now.lease))
+                (filter.is_by_time() || is_leased(binding, view, now))
                     && filter.admits(Some(binding), view, now)
             };
             self.walk.step(view, |binding| {

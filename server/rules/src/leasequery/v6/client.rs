@@ -6,7 +6,7 @@
 
 use crate::leasequery::binding_options::is_leased;
 use crate::limits::LEASES_PER_ANSWER_MAX;
-use replication_ledger::{Binding, Details6, LedgerView, Settings6, Subnet6, Timestamp};
+use replication_ledger::{Binding, Details6, LedgerView, Present, Settings6, Subnet6};
 use server_wire::v6::OptionCode;
 use std::net::Ipv6Addr;
 
@@ -22,8 +22,8 @@ impl<'v> Lease<'v> {
         Some(Lease { binding, details: binding.ipv6()? })
     }
 
-    pub(super) fn runs(self, now: Timestamp) -> bool {
-        is_leased(self.binding, now)
+    pub(super) fn runs(self, view: &impl LedgerView, now: Present) -> bool {
+        is_leased(self.binding, view, now)
     }
 
     pub(super) fn relay_option(self, code: OptionCode) -> Option<&'v [u8]> {
@@ -111,7 +111,7 @@ pub(super) struct Client<'v> {
 
 impl<'v> Client<'v> {
     /// [Y-06] Returns the client of this lease.
-    pub(super) fn of(lease: Lease<'v>, view: &'v impl LedgerView, now: Timestamp) -> Client<'v> {
+    pub(super) fn of(lease: Lease<'v>, view: &'v impl LedgerView, now: Present) -> Client<'v> {
         let settings = &view.globals().settings.ipv6;
         let mut held_len = 0;
         let others = held_by(view, lease.details.duid())
@@ -119,7 +119,8 @@ impl<'v> Client<'v> {
             .filter(|other| other.address != lease.binding.address)
             .filter_map(Lease::of)
             .filter(|other| other.shares_line(lease) && other.shares_link(lease, settings));
-        let leases = std::iter::once(lease).chain(others).filter(|lease| lease.runs(now)).collect();
+        let leases =
+            std::iter::once(lease).chain(others).filter(|lease| lease.runs(view, now)).collect();
         Client { leases, held_len }
     }
 

@@ -4,7 +4,8 @@ use super::client::Lease;
 use crate::leasequery::binding_options::PermittedOptions;
 use crate::leasequery::times::ReportedTimes;
 use replication_ledger::{
-    Globals, LedgerView, Present, REPLY_SECONDS, Sending, Settings6, Timestamp, VpnNumber,
+    Binding, BindingState, Globals, LeaseKey, LedgerView, Present, REPLY_SECONDS, Sending,
+    Settings6, Timestamp, VpnNumber,
 };
 use server_wire::OptionCode as OptionCode4;
 use server_wire::options::o119_domain_search::encode_name;
@@ -29,25 +30,40 @@ const COUNTERPARTS: [(OptionCode, OptionCode4); 4] = [
 ];
 
 /// The configuration and the times for one message.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Moment<'v> {
     globals: &'v Globals,
     permitted: PermittedOptions,
     now: Present,
     /// The newest transaction of the leases.
     last_transaction: Timestamp,
+    /// The leases that end later than their bindings say, with these ends.
+    later_ends: Vec<(LeaseKey, Timestamp)>,
 }
 
 impl<'v> Moment<'v> {
     pub(super) fn new(view: &'v impl LedgerView, now: Present, leases: &[Lease<'_>]) -> Moment<'v> {
         let globals = view.globals();
-        let times = leases.iter().map(|lease| ReportedTimes::of(lease.binding, view, now));
+        let (mut last_transaction, mut later_ends) = (None, Vec::new());
+        for Lease { binding, .. } in leases {
+            let times = ReportedTimes::of(binding, view, now);
+            last_transaction = last_transaction.max(Some(times.last_transaction));
+            if times.until > binding.until {
+                later_ends.push((binding.address, times.until));
+            }
+        }
         Moment {
             globals,
             permitted: PermittedOptions::from_settings(&globals.settings.leasequery),
             now,
-            last_transaction: times.map(|times| times.last_transaction).max().unwrap_or(now.wall),
+            last_transaction: last_transaction.unwrap_or(now.wall),
+            later_ends,
         }
+    }
+
+    fn end_of(&self, binding: &Binding) -> Timestamp {
+        let later = self.later_ends.iter().find(|(address, _)| *address == binding.address);
+        later.map_or(binding.until, |(_, until)| *until)
     }
 
     fn permits(&self, code: OptionCode) -> bool {
@@ -110,8 +126,10 @@ fn write_lease(
     let granted = binding.cltt.log_time();
     let elapsed = seconds_between(now.deadline(granted), now.wall);
     // [AV-S5] The promise lasts longer than the client was told.
-    let told = binding.until.lease_seconds_left(granted).saturating_sub(REPLY_SECONDS);
-    let valid = if lease.runs(now.lease) { told.saturating_sub(elapsed).max(1) } else { 0 };
+    let until = moment.end_of(binding);
+    let told = until.lease_seconds_left(granted).saturating_sub(REPLY_SECONDS);
+    let runs = binding.state == BindingState::Active && until > now.lease;
+    let valid = if runs { told.saturating_sub(elapsed).max(1) } else { 0 };
     let preferred = if is_deprecated { 0 } else { details.preferred_seconds };
     let preferred = preferred.saturating_sub(elapsed).min(valid);
     let prefix = details.prefix;

@@ -25,18 +25,18 @@ impl Stream {
         was_met: impl Fn(&Binding) -> bool,
     ) -> u64 {
         let Some(lease) = self.selection.matching(binding) else { return 0 };
-        let mut client = Client::of(lease, view, now.lease);
+        let mut client = Client::of(lease, view, now);
         // Each lease of such a client has its own message, which need not repeat the others.
         if !client.is_complete() {
             client.leases.retain(|other| other.binding.address == binding.address);
         }
         let was_sent = |other: &Binding| was_met(other) && self.selection.matching(other).is_some();
-        if lease.runs(now.lease) && client.was_sent_before(lease, was_sent) {
+        if lease.runs(view, now) && client.was_sent_before(lease, was_sent) {
             return 0;
         }
         // An ended lease goes alone, with its own last transaction. With that of the client's other
         // leases, it could beat another server's report of its next holder.
-        let ended = Some(lease).filter(|lease| !lease.runs(now.lease));
+        let ended = Some(lease).filter(|lease| !lease.runs(view, now));
         let mut sent = 0;
         for leases in
             [ended.as_slice(), &client.leases].into_iter().filter(|leases| !leases.is_empty())

@@ -57,7 +57,7 @@ pub fn answer_datagram(
         Some(kinds) if !kinds.contains(&request.kind()) => {
             Err(Refusal::not_allowed(Failure::NotAllowed.explanation()))
         }
-        _ => answer(request, &mut replies, view, knowledge, out),
+        _ => answer(request, &mut replies, view.for_queries(), knowledge, out),
     });
     let result = answered.unwrap_or_else(|refusal| {
         replies.datagram(out, knowledge.now.wall, Content::Status(refusal.code, refusal.text));
@@ -81,11 +81,11 @@ fn answer(
     let gaps = knowledge.gaps(view.globals(), true);
     let selection = Selection::new(request, view, gaps)?;
     let request = &selection.request;
-    let running = |binding| selection.matching(binding).filter(|lease| lease.runs(now.lease));
+    let running = |binding| selection.matching(binding).filter(|lease| lease.runs(view, now));
     let leases = match &request.key {
         QueryKey::Address(address) => {
             let found = view.bindings_around(vpn, *address).find_map(running);
-            found.map_or_else(Vec::new, |lease| Client::of(lease, view, now.lease).leases)
+            found.map_or_else(Vec::new, |lease| Client::of(lease, view, now).leases)
         }
         QueryKey::Duid(duid) => held_by(view, duid).filter_map(running).collect(),
         _ => Vec::new(),

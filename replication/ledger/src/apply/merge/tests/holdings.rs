@@ -34,7 +34,7 @@ impl Cluster {
     fn merge_after(&mut self, record: JournalRecord, ran_seconds: u64, off_seconds: u64) {
         let (follows, sent_at, off_millis) =
             (record.sequence - 1, ran(ran_seconds), off_seconds * 1000);
-        let merge = Merge { record, follows, sent_at, is_over: false, off_millis };
+        let merge = Merge { record, follows, sent_at, is_over: false, off_millis, sent_wall: None };
         self.commit(B, Command::Merge(Box::new(merge)));
     }
 

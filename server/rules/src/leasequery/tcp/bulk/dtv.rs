@@ -59,7 +59,8 @@ pub(crate) fn write_binding(
     found: &Found<'_>,
     is_first: bool,
 ) -> bool {
-    let Some(binding) = found.binding.filter(|binding| is_leased(binding, context.now.lease))
+    let Some(binding) =
+        found.binding.filter(|binding| is_leased(binding, context.view, context.now))
     else {
         return false;
     };

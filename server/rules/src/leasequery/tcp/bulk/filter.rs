@@ -40,7 +40,7 @@ impl Filter {
         view: &impl LedgerView,
         now: Present,
     ) -> bool {
-        let is_known = binding.is_some_and(|binding| is_leased(binding, now.lease))
+        let is_known = binding.is_some_and(|binding| is_leased(binding, view, now))
             || self.gaps.may_deny(binding);
         let has_changed =
             |changes: &Changes| binding.is_some_and(|binding| changes.include(binding, view, now));

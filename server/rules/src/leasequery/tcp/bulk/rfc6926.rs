@@ -4,6 +4,7 @@
 //! dialect is the largest query in this one. Its dialect must be known before it is parsed here.
 
 use super::request::{BulkRequest, Failure, Keys, Target};
+use crate::leasequery::binding_options::is_leased;
 use crate::leasequery::scope::Scope;
 use crate::leasequery::tcp::cursor::Found;
 use crate::leasequery::tcp::dhcp_state::AddressState;
@@ -56,9 +57,9 @@ pub(crate) fn write_binding(
     found: &Found<'_>,
     is_first: bool,
 ) -> bool {
-    let state =
-        AddressState::from_binding(found.binding, found.free, context.me.id, context.now.lease);
-    let is_leased = state.dhcp_state == DhcpState::Active;
+    let is_leased =
+        found.binding.is_some_and(|binding| is_leased(binding, context.view, context.now));
+    let state = AddressState::from_binding(found.binding, found.free, context.me.id, is_leased);
     // [B-16] A query by key finds only present leases.
     if request.target != Target::Everything && !is_leased {
         return false;
