@@ -187,7 +187,7 @@ impl World {
         }
         let recorded = recorded.ok()??;
         if let Some(requestor) = &mut self.requestor {
-            requestor.truth.note_record(&recorded.record, time.off_millis, now);
+            requestor.truth.note_record(&recorded.record, now);
         }
         Some(recorded)
     }

@@ -41,6 +41,11 @@ pub(crate) struct Disk {
     pub(crate) durable: Contents,
     /// Waiting writes, with the time at which each was queued.
     pub(crate) pending: VecDeque<(i64, Write)>,
+    /// The commit index is stored with each write. These are the time of each change that is not
+    /// stored yet, with the new index.
+    commits: VecDeque<(i64, usize)>,
+    /// The commit index that is durable.
+    pub(crate) stored_commit: usize,
     /// The disk finishes no write before this time.
     pub(crate) hangs_until: i64,
     /// True if the disk refuses writes.
@@ -64,9 +69,23 @@ impl Disk {
         if self.is_full || now < self.hangs_until {
             return None;
         }
-        let (_, write) = self.pending.pop_front()?;
+        let (queued_at, write) = self.pending.pop_front()?;
+        while let Some((_, commit)) = self.commits.pop_front_if(|(at, _)| *at <= queued_at) {
+            self.stored_commit = self.stored_commit.max(commit);
+        }
         self.durable.change(write.clone());
         Some(write)
+    }
+
+    /// Stores a commit index together with the next write.
+    pub(crate) fn note_commit(&mut self, commit: usize, now: i64) {
+        self.commits.push_back((now, commit));
+    }
+
+    /// Sets the commit index at a start.
+    pub(crate) fn reset_commit(&mut self, commit: usize) {
+        self.commits.clear();
+        self.stored_commit = commit;
     }
 
     /// Returns for how long the oldest write has been waiting, in milliseconds.

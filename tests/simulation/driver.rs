@@ -200,7 +200,7 @@ impl World {
         let mut commands = self.nodes[me].journal.plan_ends(&self.nodes[me].table, now.lease);
         commands.extend(plan_merges(records.collect::<Vec<_>>(), follows, now));
         if let Some(requestor) = &mut self.requestor {
-            requestor.truth.note_merge(&self.nodes[me], self.now);
+            requestor.truth.note_merge(&self.nodes[me]);
         }
         self.propose_as(me, Proposer::Member, commands, Waiter::Member(ticket));
     }

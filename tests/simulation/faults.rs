@@ -109,13 +109,22 @@ impl World {
         let (index, table) = node.image.clone();
         node.table = table;
         node.applied = index;
-        // The commit index on the disk may be older than the one in memory was.
+        // The commit index on the disk may be older than the one in memory was. Sometimes it is even
+        // older than the stored one, as after a repair.
         let commit = node.commit.min(node.log.len()).max(index);
-        node.commit = index + self.draws.below(commit - index + 1);
-        let node = &mut self.nodes[me];
+        let drawn = index + self.draws.below(commit - index + 1);
+        node.commit_at_start = node.disk.stored_commit.min(node.log.len());
+        let stored = node.commit_at_start.min(commit);
+        node.commit = if drawn.is_multiple_of(4) { drawn } else { drawn.max(stored) };
+        node.disk.reset_commit(node.commit_at_start);
         node.leader = None;
         node.start_process(now);
+        let merged = merged_sequence(node.table.globals(), node.id);
         self.apply_committed(me);
+        self.nodes[me].load_journal(merged, now);
+        if let Some(requestor) = &mut self.requestor {
+            requestor.truth.note_unapplied(&self.nodes[me]);
+        }
     }
 
     /// Lets a disk hang for a while. It reports no error.
@@ -485,7 +494,9 @@ impl World {
         node.leader = None;
         self.apply_committed(me);
         self.nodes[me].write_image();
-        self.nodes[me].start_process(now);
+        let node = &mut self.nodes[me];
+        node.start_process(now);
+        node.load_journal(merged_sequence(node.table.globals(), node.id), now);
     }
 
     /// Returns the ledger after all entries of the member's log, committed or not.
@@ -504,6 +515,9 @@ impl World {
     fn prepare_hand_over(&mut self, me: usize, receiver: Receiver) {
         if self.nodes[me].is_handing_over {
             return;
+        }
+        if let Some(requestor) = &mut self.requestor {
+            requestor.truth.note_unapplied(&self.nodes[me]);
         }
         let all = self.all_applied(me);
         let now = self.nodes[me].promise_time(self.now);
@@ -587,7 +601,7 @@ impl World {
             return true;
         }
         if let Some(requestor) = &mut self.requestor {
-            requestor.truth.note_merge(&self.nodes[me], self.now);
+            requestor.truth.note_merge(&self.nodes[me]);
         }
         self.propose(leader, plan_merges(records, receiver.merged_sequence, now));
         false

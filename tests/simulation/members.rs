@@ -5,7 +5,7 @@
 //! are set, and a log with terms (raft.rs).
 
 use crate::clients::Asker;
-use crate::disk::Disk;
+use crate::disk::{Contents, Disk};
 use crate::images::Image;
 use crate::leased::Leased;
 use crate::oracle::{CLOCK_ERROR_MILLIS, Proof};
@@ -16,7 +16,7 @@ use replication_ledger::{
 };
 use replication_member::{
     Arrivals, BootTime, Content, HeldOutcome, Journal, JournalGate, Marks, Member, Proposals,
-    Standing, Start, Ticket, Undecided,
+    Standing, Start, Ticket, UnappliedLeases, Undecided,
 };
 use server_rules::Offers;
 use std::cell::Cell;
@@ -56,8 +56,10 @@ pub(crate) enum Payload {
 pub(crate) struct Entry {
     pub(crate) term: u64,
     pub(crate) payload: Payload,
-    /// True time at which it was written. The first member that applies it takes this.
-    pub(crate) written_at: Cell<Option<i64>>,
+    /// True time at which the leader wrote it.
+    pub(crate) written_at: i64,
+    /// True once the requestor's oracle has its transactions.
+    pub(crate) is_noted: Cell<bool>,
 }
 
 /// The commands of one proposal.
@@ -140,6 +142,10 @@ pub(crate) struct Node {
     /// True if the member has stopped Raft.
     pub(crate) has_left_raft: bool,
     pub(crate) commit: usize,
+    /// The durable commit index at the start. A repair may have lost it.
+    pub(crate) commit_at_start: usize,
+    /// The entries with leases that were not applied at the start.
+    pub(crate) unapplied_at_start: Vec<Proof>,
     /// Term and index of the image that is being received, and its next part.
     pub(crate) receiving: Option<(u64, usize, u8)>,
     pub(crate) applied: usize,
@@ -245,6 +251,8 @@ impl Node {
             has_left_raft: false,
             destroyed: false,
             commit: 0,
+            commit_at_start: 0,
+            unapplied_at_start: Vec::new(),
             receiving: None,
             applied: 0,
             table,
@@ -275,15 +283,30 @@ impl Node {
         self.arrivals = Arrivals::default();
         self.proposals = Proposals::default();
         self.marks = Marks::load(self.id, self.disk.durable.marks.clone());
-        let promise_time = self.promise_time(now);
-        let records = self.disk.durable.journal.values().cloned();
-        let last = self.disk.durable.journal_last;
-        let journal = Journal::load(&self.table, self.id, records, last, promise_time);
-        self.journal = JournalGate::new(self.id, journal);
+        self.journal = JournalGate::new(self.id, Journal::default());
         self.offers = Offers::default();
         self.replies.clear();
         self.has_left_raft = false;
         self.started_at = now;
+    }
+
+    /// Loads the journal records after the number `merged`, and the leases that are not applied.
+    pub(crate) fn load_journal(&mut self, merged: u64, now: i64) {
+        let Contents { journal, journal_last, .. } = &self.disk.durable;
+        let records = journal.range(merged + 1..).map(|(_, record)| record.clone());
+        let time = self.promise_time(now);
+        let journal = Journal::load(&self.table, self.id, records, *journal_last, time);
+        let mut unapplied = UnappliedLeases::default();
+        self.unapplied_at_start.clear();
+        for (index, entry) in (1..).zip(&self.log).skip(self.applied) {
+            let Payload::Batch(batch) = &entry.payload else { continue };
+            unapplied.add(&self.table, index as u64, batch);
+            let mut commands = batch.proposals.iter().flat_map(|proposal| &proposal.commands);
+            if commands.any(|command| command.bind().is_some()) {
+                self.unapplied_at_start.push(Proof::Entry { index, term: entry.term });
+            }
+        }
+        self.journal = JournalGate::new(self.id, journal).with_unapplied(unapplied);
     }
 
     pub(crate) fn boot(&self, now: i64) -> BootTime {

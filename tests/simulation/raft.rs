@@ -79,8 +79,12 @@ impl World {
     pub(crate) fn form(&mut self, len: usize) {
         let voters = (1..=len as u64).map(MemberId).collect();
         let voters = Voters { sets: vec![voters], learners: Default::default() };
-        let entry =
-            Rc::new(Entry { term: 1, payload: Payload::Voters(voters), written_at: None.into() });
+        let entry = Rc::new(Entry {
+            term: 1,
+            payload: Payload::Voters(voters),
+            written_at: 0,
+            is_noted: true.into(),
+        });
         for position in 0..len {
             let node = &mut self.nodes[position];
             node.term = 1;
@@ -190,7 +194,7 @@ impl World {
         let now = self.now;
         let node = &mut self.nodes[me];
         let term = node.term;
-        node.log.push(Rc::new(Entry { term, payload, written_at: Some(now).into() }));
+        node.log.push(Rc::new(Entry { term, payload, written_at: now, is_noted: false.into() }));
         node.log_grew(now);
     }
 
@@ -534,6 +538,10 @@ impl World {
     // Applying.
 
     pub(crate) fn apply_committed(&mut self, me: usize) {
+        let node = &mut self.nodes[me];
+        if node.applied < node.commit {
+            node.disk.note_commit(node.commit, self.now);
+        }
         while self.nodes[me].applied < self.nodes[me].commit {
             self.apply_next(me);
         }
@@ -554,10 +562,12 @@ impl World {
         }
         let lineage = member.lineage;
         if let Payload::Batch(batch) = &entry.payload {
-            if let Some((requestor, at)) = self.requestor.as_mut().zip(entry.written_at.take()) {
+            if let Some(requestor) = &mut self.requestor
+                && !entry.is_noted.replace(true)
+            {
                 let commands = batch.proposals.iter().flat_map(|proposal| &proposal.commands);
                 for (command, outcome) in commands.zip(outcomes.iter().flatten()) {
-                    requestor.truth.note_command(member, command, outcome, at);
+                    requestor.truth.note_command(member, command, outcome, entry.written_at);
                 }
             }
             for (proposal, outcomes) in batch.proposals.iter().zip(outcomes) {

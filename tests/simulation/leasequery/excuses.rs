@@ -18,20 +18,9 @@ pub(crate) enum Excuse {
     OrderByWrongClock,
     /// Limit 5: the lease is later than the data from which its server was recovered.
     LostInRecovery,
-    /// Not inherent, see "What is not proven" in docs/develop/promises.md: a merged transaction is
-    /// late by the time that its merge took to reach the leader.
-    DelayedMerge,
-    /// Not inherent, see the same section: both sides of a false partner-down have granted the lease.
+    /// No limit of leasequery: a false partner-down has let two servers assign this address, so no
+    /// answer is right. The cluster reports the conflict.
     FalsePartnerDown,
-    /// Not inherent: a restart has taken back the commit index, and no running server has applied the
-    /// entry of the lease again.
-    UnappliedAfterRestart,
-    /// Not inherent: the end of an unmerged journal record is fixed on the lease clock. It comes too
-    /// early if that clock jumps forward, or if a longer lease is applied below the record.
-    JournalRecordEndsEarly,
-    /// Not inherent: a journal record keeps the time off of its first promise. If the machine was off
-    /// before a renewal, that renewal looks older by the outage after a restart or a merge.
-    OutageWithinRecord,
 }
 
 /// Counts of the queries of a run.

@@ -98,31 +98,11 @@ impl World {
             sources().filter(|source| source.lease == report.lease && node.knows(source.proof));
         let newest = own.map(|source| source.at).max();
         let since = newest.or(sources().map(|source| source.at).min()).unwrap_or(self.now);
-        let is_early = |source: &Transaction| {
-            (0..=TOLERANCE_MILLIS + truth.record_outage(source.lease))
-                .contains(&(source.at - reported))
-        };
-        let is_delayed = |source: &Transaction| {
-            (0..=TOLERANCE_MILLIS + truth.merge_delay(source.lease))
-                .contains(&(reported - source.at))
-        };
-        let excuse = if truth.was_clock_wrong(report.server, since) {
-            Some(Excuse::AgeByWrongClock)
-        } else if sources().any(is_early) {
-            Some(Excuse::OutageWithinRecord)
-        } else {
-            sources().any(is_delayed).then_some(Excuse::DelayedMerge)
-        };
+        let excuse = truth.was_clock_wrong(report.server, since).then_some(Excuse::AgeByWrongClock);
         let ages =
             Vec::from_iter(sources().take(3).map(|source| (self.now - source.at, source.proof)));
         let clocks = (&node.table.globals().wall_clock, node.knowledge(self.now).now);
-        let delay = truth.merge_delay(report.lease);
-        Err((
-            format!(
-                "an age is wrong: {report:?}\n  true ages {ages:?}, merge delay {delay}\n  {clocks:?}"
-            ),
-            excuse,
-        ))
+        Err((format!("an age is wrong: {report:?}\n  true ages {ages:?}\n  {clocks:?}"), excuse))
     }
 
     /// Ordinary failover must not cost answers. Only a lossy recovery lets a server that serves
@@ -161,7 +141,7 @@ impl World {
             Some(at) => known.any(|known| known.at >= at).then_some(Excuse::LostInRecovery),
             // The release in its own journal is the last that it has heard of the address.
             None => known
-                .next()
+                .max_by_key(|known| (known.at, !known.is_grant))
                 .filter(|last| {
                     !last.is_grant
                         && matches!(last.proof, Proof::Record { member, .. } if member == server)
@@ -209,28 +189,22 @@ impl World {
         let oldest = rivals().map(|rival| rival.at).filter(|at| *at < granted_at).max();
         let since = oldest.unwrap_or(granted_at);
         let mut compared = knowing.iter().copied().chain(winner.map(|winner| winner.server));
-        let maker = &self.nodes[promise.promised_by];
+        let is_maker_asked = self.running_servers().contains(&promise.promised_by);
         let excuse = if knowing.is_empty() && truth.is_reverted(promise.promised_by) {
             Some(Excuse::LostInRecovery)
-        } else if knowing.is_empty() && !maker.awake(self.now) {
+        } else if knowing.is_empty() && !is_maker_asked {
             Some(Excuse::ServerNotAsked)
         } else if knowing.is_empty() {
-            let is_behind = maker.started_at >= promise.acked_at && maker.applied < maker.log.len();
-            is_behind.then_some(Excuse::UnappliedAfterRestart)
-        } else if knowing.iter().any(|me| self.has_expired_in_journal(*me, lease)) {
-            Some(Excuse::JournalRecordEndsEarly)
+            None
         } else if self.oracle.falsely_asserted && self.is_disputed(truth, lease, promise) {
             Some(Excuse::FalsePartnerDown)
         } else if winner.is_none() && lease.ipv4().is_some() {
             None
         } else if gap <= TOLERANCE_MILLIS {
             Some(Excuse::TooClose)
-        } else if compared.any(|server| truth.was_clock_wrong(server, since)) {
-            Some(Excuse::OrderByWrongClock)
-        } else if gap <= TOLERANCE_MILLIS + truth.record_outage(lease) {
-            Some(Excuse::OutageWithinRecord)
         } else {
-            (gap <= TOLERANCE_MILLIS + truth.merge_delay(lease)).then_some(Excuse::DelayedMerge)
+            let was_wrong = compared.any(|server| truth.was_clock_wrong(server, since));
+            was_wrong.then_some(Excuse::OrderByWrongClock)
         };
         Err((format!("{why}, which {knowing:?} know"), excuse))
     }
@@ -256,24 +230,16 @@ impl World {
             && (node.lineage == promise.lineage || has_entry())
     }
 
-    fn has_expired_in_journal(&self, me: usize, lease: Leased) -> bool {
-        let node = &self.nodes[me];
-        let view = node.journal.view(&node.table);
-        lease.binding(&view).is_some_and(|binding| {
-            view.journal_offsets(binding).is_some()
-                && binding.state == BindingState::Active
-                && binding.until <= node.promise_time(self.now).lease
-        })
-    }
-
-    /// True if this lease, or one that overlaps it, was also granted to another client.
+    /// True if the merge of this lease was a conflict, or if another client was granted it or one
+    /// that overlaps it.
     fn is_disputed(&self, truth: &Truth, lease: Leased, promise: &Promise) -> bool {
         let rivals = self.leases_in_use(truth, lease.ipv6().is_some());
         let mut grants = rivals
             .into_iter()
             .filter(|rival| rival.overlaps(lease))
             .flat_map(|rival| truth.of(rival));
-        grants.any(|grant| grant.client != last(promise.client.octets()))
+        truth.had_conflict(lease)
+            || grants.any(|grant| grant.client != last(promise.client.octets()))
     }
 
     /// Judges the reconciled record of a lease that no client has. It may be active until it expires,
@@ -288,17 +254,7 @@ impl World {
         let Some(end) = newest.filter(|newest| winner.is_active && !newest.is_grant) else {
             return Ok(());
         };
-        let has_ended = |me: &usize| {
-            let node = &self.nodes[*me];
-            let view = node.journal.view(&node.table);
-            let state = winner.lease.binding(&view).map(|binding| binding.state);
-            node.standing_now(self.now).1.serves()
-                && node.knows(end.proof)
-                && winner.lease.is_in_pool(&view)
-                // The host that was found at a declined address may have a lease that was lost.
- && !(state == Some(BindingState::Declined) && truth.lossy_recovery(node.lineage).is_some())
-                && state.is_some_and(|state| state != BindingState::Active)
-        };
+        let has_ended = |me: &usize| self.reports_end(truth, *me, end);
         let Some(server) = self.running_servers().into_iter().find(has_ended) else {
             return Ok(());
         };
@@ -309,17 +265,36 @@ impl World {
             Some(Excuse::ReleaseHasNoTime)
         } else if end.at - granted_at <= TOLERANCE_MILLIS {
             Some(Excuse::TooClose)
-        } else if [server, winner.server].iter().any(|me| truth.was_clock_wrong(*me, granted_at)) {
-            Some(Excuse::OrderByWrongClock)
-        } else if end.at - granted_at <= TOLERANCE_MILLIS + truth.record_outage(winner.lease) {
-            Some(Excuse::OutageWithinRecord)
         } else {
-            let delay = truth.merge_delay(winner.lease);
-            (end.at - granted_at <= TOLERANCE_MILLIS + delay).then_some(Excuse::DelayedMerge)
+            let was_wrong = |me: &usize| truth.was_clock_wrong(*me, granted_at);
+            [server, winner.server].iter().any(was_wrong).then_some(Excuse::OrderByWrongClock)
         };
         Err((
             format!("the reconciled answer is {winner:?}, but member {server} has {end:?}"),
             excuse,
         ))
+    }
+
+    /// True if a server must report this release or decline.
+    fn reports_end(&self, truth: &Truth, me: usize, end: &Transaction) -> bool {
+        let node = &self.nodes[me];
+        let view = node.journal.view(&node.table);
+        let Some(binding) = end.lease.binding(view.for_queries()) else { return false };
+        // Another lineage may have a different entry with the same index and term.
+        let has_changed = match end.proof {
+            Proof::Entry { index, .. } => binding.changed_index >= index as u64,
+            Proof::Record { .. } => true,
+        };
+        // After a lossy recovery, a lease that followed an earlier end may be missing. So may the
+        // lease of the host that was found at a declined address.
+        let is_certain = truth
+            .lossy_recovery(node.lineage)
+            .is_none_or(|at| at < end.at && binding.state != BindingState::Declined);
+        node.standing_now(self.now).1.serves()
+            && node.knows(end.proof)
+            && has_changed
+            && is_certain
+            && end.lease.is_in_pool(&view)
+            && binding.state != BindingState::Active
     }
 }

@@ -138,8 +138,13 @@ impl World {
         self.requestor = Some(requestor);
     }
 
+    /// Returns the servers that answer. One that has lost its commit index in a repair does not.
     fn running_servers(&self) -> Vec<usize> {
-        self.awake().into_iter().filter(|me| self.nodes[*me].role == Role::Server).collect()
+        let answers = |me: &usize| {
+            let node = &self.nodes[*me];
+            node.role == Role::Server && node.applied >= node.commit_at_start
+        };
+        self.awake().into_iter().filter(answers).collect()
     }
 
     /// Returns the leases of one family that a client has ever had.

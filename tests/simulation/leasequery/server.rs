@@ -88,7 +88,7 @@ impl LeasequerySource for Node {
     type Past = Unchanged;
 
     fn with_view<R>(&self, look: impl for<'v> FnOnce(&Self::View<'v>) -> R) -> R {
-        look(&self.journal.view(&self.table))
+        look(self.journal.view(&self.table).for_queries())
     }
 
     fn past(&self, _: Option<&BindingKey>) -> Result<Unchanged, PastUnreadable> {

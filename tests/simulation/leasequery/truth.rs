@@ -6,12 +6,12 @@
 
 use super::family::last;
 use crate::leased::{Leased, device};
-use crate::members::Node;
+use crate::members::{Node, Payload};
 use crate::oracle::{CLOCK_ERROR_MILLIS, Proof};
 use crate::packets::CIRCUIT_ID;
 use replication_ledger::{
     Binding, ClientKey, Command, Details, HardwareAddress, JournalKind, JournalRecord, LeaseKey,
-    LedgerView, MemberId, Outcome, RunningTime, merged_sequence,
+    LedgerView, MemberId, Merged, Outcome, merged_sequence,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -38,6 +38,8 @@ pub(super) struct Transaction {
 pub(crate) struct Truth {
     transactions: Vec<Transaction>,
     leases: BTreeSet<Leased>,
+    /// The leases for which a merge was a conflict.
+    conflicts: BTreeSet<Leased>,
     /// The last time at which each member was in a mode that serves clients.
     served_at: BTreeMap<usize, i64>,
     /// The last time at which each member used a wrong wall clock.
@@ -47,12 +49,6 @@ pub(crate) struct Truth {
     miscalibrated: BTreeSet<usize>,
     /// The last time of a wrong wall clock that has entered the log, by an entry or a merge.
     wrong_log_clock: i64,
-    /// The time at which each merge was sent, by the sender and its running time.
-    merges: BTreeMap<(MemberId, RunningTime), i64>,
-    /// The longest time that a merge of each lease took to reach the leader.
-    merge_delays: BTreeMap<Leased, i64>,
-    /// The longest outage of a machine between two promises that share a journal record.
-    record_outages: BTreeMap<Leased, i64>,
     /// For each lineage, the time of the last lossy recovery that led to it.
     lossy_recoveries: BTreeMap<u64, i64>,
     /// The members whose disk was reverted.
@@ -86,20 +82,29 @@ impl Truth {
     }
 
     /// Notes that a member sends journal records.
-    pub(crate) fn note_merge(&mut self, node: &Node, now: i64) {
-        self.merges.entry((node.id, node.promise_time(now).running)).or_insert(now);
+    pub(crate) fn note_merge(&mut self, node: &Node) {
         let wrong = self.wrong_clocks.get(&node.position()).copied().unwrap_or(0);
         self.wrong_log_clock = self.wrong_log_clock.max(wrong);
     }
 
-    /// Notes a new record of a member whose machine has been off for `off_millis` in total.
-    pub(crate) fn note_record(&mut self, record: &JournalRecord, off_millis: u64, now: i64) {
+    /// Notes a new journal record.
+    pub(crate) fn note_record(&mut self, record: &JournalRecord, now: i64) {
         let member = record.member.0 as usize - 1;
         let proof = Proof::Record { member, sequence: record.sequence };
         let sender = (&record.client, &record.hardware, &record.details);
         self.add(record.address, sender, record.kind == JournalKind::Promise, now, proof);
-        let outage = self.record_outages.entry(Leased::of_record(record)).or_default();
-        *outage = (off_millis.saturating_sub(record.off_millis) as i64).max(*outage);
+    }
+
+    /// Notes the leases that a member reports or hands over without applying them. They may never be committed.
+    pub(crate) fn note_unapplied(&mut self, node: &Node) {
+        for (index, entry) in (1..).zip(&node.log).skip(node.applied) {
+            let Payload::Batch(batch) = &entry.payload else { continue };
+            let commands = batch.proposals.iter().flat_map(|proposal| &proposal.commands);
+            for bind in commands.filter_map(Command::bind) {
+                let sender = (&bind.client, &bind.hardware, &bind.details);
+                self.add(bind.address, sender, true, entry.written_at, node.proof_of(index));
+            }
+        }
     }
 
     /// Notes a command that `node` has just applied. Its entry was written at the time `at`.
@@ -118,10 +123,8 @@ impl Truth {
         };
         let bind = match command {
             _ if matches!(outcome, Outcome::Refused(_)) => None,
-            Command::Merge(merge) => {
-                let sent_at = self.merges.get(&(merge.record.member, merge.sent_at));
-                let delay = self.merge_delays.entry(Leased::of_record(&merge.record)).or_default();
-                *delay = sent_at.map_or(0, |sent_at| at - sent_at).max(*delay);
+            Command::Merge(merge) if matches!(outcome, Outcome::Merged(Merged::Conflict)) => {
+                self.conflicts.insert(Leased::of_record(&merge.record));
                 None
             }
             Command::Release { address, .. } | Command::Decline { address, .. } => {
@@ -171,6 +174,10 @@ impl Truth {
         self.leases.contains(&lease)
     }
 
+    pub(super) fn had_conflict(&self, lease: Leased) -> bool {
+        self.conflicts.contains(&lease)
+    }
+
     pub(super) fn of(&self, lease: Leased) -> impl Iterator<Item = &Transaction> {
         self.transactions.iter().rev().filter(move |transaction| transaction.lease == lease)
     }
@@ -209,14 +216,6 @@ impl Truth {
         node.standing_now(now).1.serves() || is_changing && !node.standing.mode.serves()
     }
 
-    pub(super) fn merge_delay(&self, lease: Leased) -> i64 {
-        self.merge_delays.get(&lease).copied().unwrap_or(0)
-    }
-
-    pub(super) fn record_outage(&self, lease: Leased) -> i64 {
-        self.record_outages.get(&lease).copied().unwrap_or(0)
-    }
-
     pub(super) fn lossy_recovery(&self, lineage: u64) -> Option<i64> {
         self.lossy_recoveries.get(&lineage).copied()
     }
@@ -227,11 +226,19 @@ impl Truth {
 }
 
 impl Node {
+    /// True if leasequery still shows the leases of this entry, which was not applied at the start.
+    fn reports_unapplied(&self, proof: Proof) -> bool {
+        let is_pending =
+            |entry: &Proof| matches!(entry, Proof::Entry { index, .. } if *index > self.applied);
+        self.unapplied_at_start.contains(&proof) && self.unapplied_at_start.iter().any(is_pending)
+    }
+
     /// True if the applied state or the journal has this entry or record.
     pub(super) fn knows(&self, proof: Proof) -> bool {
         match proof {
             Proof::Entry { index, term } => {
                 self.applied >= index && self.term_at(index) == Some(term)
+                    || self.reports_unapplied(proof)
             }
             Proof::Record { member, sequence } => {
                 merged_sequence(self.table.globals(), MemberId(member as u64 + 1)) >= sequence
