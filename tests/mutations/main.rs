@@ -7,14 +7,14 @@
 //! them, or those whose names are given.
 //!
 //! A replacement must still find its text after the rule was reworded, and `make test` checks that.
-//! So a change to the text of a rule also changes its row in the table. Those of IPv6 are in
-//! `table6.rs`, those of combined events in `table_combined.rs`, and those of devices that change
-//! their identity in `table_devices.rs`.
+//! So a change to the text of a rule also changes its row in the table. The other
+//! `table*.rs` files continue it, one subject each.
 
 mod table;
 mod table6;
 mod table_combined;
 mod table_devices;
+mod table_outages;
 
 use anyhow::{Context, bail, ensure};
 use std::path::{Path, PathBuf};
@@ -29,9 +29,15 @@ fn root() -> &'static Path {
 }
 
 fn mutations() -> impl Iterator<Item = &'static Mutation> {
-    [table::MUTATIONS, table6::MUTATIONS, table_combined::MUTATIONS, table_devices::MUTATIONS]
-        .into_iter()
-        .flatten()
+    [
+        table::MUTATIONS,
+        table6::MUTATIONS,
+        table_combined::MUTATIONS,
+        table_devices::MUTATIONS,
+        table_outages::MUTATIONS,
+    ]
+    .into_iter()
+    .flatten()
 }
 
 impl Mutation {
