@@ -6,7 +6,8 @@
 //!
 //! - Each age is the real time since its transaction.
 //! - The record of the newest renewal wins.
-//! - No server denies an IPv4 lease. All servers had these leases before the first fault.
+//! - No server denies an IPv4 lease. All servers had these leases before the first fault, except
+//!   those that are added for a restore.
 
 use std::net::{Ipv4Addr, SocketAddrV4, SocketAddrV6};
 use std::process::Command;
@@ -63,6 +64,7 @@ struct State {
 
 struct Subscriber {
     number: u32,
+    is_after_backup: bool,
     lease: Lease,
     /// Its requests. The position of each is the name of its line.
     requests: Vec<Request>,
@@ -133,8 +135,10 @@ impl Requestor {
         let obtain = || client(number, 0).obtain_oddly(&Relay::bind(relay(5), server)?);
         let lease = Lease::V4(self.clients.run(obtain)?.yiaddr);
         let requests = vec![Request { sent, answered: Some(seconds()) }];
-        state.subscribers.push(Subscriber { number, lease, requests });
-        state.subscribers.push(Subscriber { number, lease: Lease::V6(None), requests: Vec::new() });
+        let is_after_backup = state.subscribers.len() >= 2 * SUBSCRIBERS as usize;
+        for (lease, requests) in [(lease, requests), (Lease::V6(None), Vec::new())] {
+            state.subscribers.push(Subscriber { number, is_after_backup, lease, requests });
+        }
         stage.merged()?;
         stage.cluster.wait_level()
     }
@@ -242,11 +246,24 @@ impl Subscriber {
         Ok(())
     }
 
+    /// True for the record that a restored server has, if this subscriber came after its backup.
+    fn is_of_former_client(&self, record: &Record) -> bool {
+        let reported = record.last_transaction.as_deref().and_then(parse_time);
+        let is_earlier = |(reported, first): (i64, &Request)| reported < first.sent;
+        self.is_after_backup
+            && record.line().is_none()
+            && reported.zip(self.requests.first()).is_some_and(is_earlier)
+    }
+
     /// Judges the records of a query that took `took` seconds. The first one has won.
     // proves [AV-I6] [AV-T1]
     fn judge(&self, records: &[Record], servers: usize, took: i64) -> Result<()> {
         let mut lines = Vec::new();
-        for record in records {
+        for (rank, record) in records.iter().enumerate() {
+            if self.is_of_former_client(record) {
+                ensure!(rank > 0 || records.len() == 1, "the address's former client wins");
+                continue;
+            }
             let Record { state, last_transaction, server, .. } = record;
             ensure!(state == "active", "{server} denies the lease");
             let line = record.line().with_context(|| format!("{server} names a wrong line"))?;
