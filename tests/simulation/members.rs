@@ -295,7 +295,7 @@ impl Node {
         let Contents { journal, journal_last, .. } = &self.disk.durable;
         let records = journal.range(merged + 1..).map(|(_, record)| record.clone());
         let time = self.promise_time(now);
-        let journal = Journal::load(&self.table, self.id, records, *journal_last, time);
+        let journal = Journal::load(&self.table, records, merged.max(*journal_last), time);
         let mut unapplied = UnappliedLeases::default();
         self.unapplied_at_start.clear();
         for (index, entry) in (1..).zip(&self.log).skip(self.applied) {

@@ -174,19 +174,16 @@ fn hash_of(value: impl Hash) -> u64 {
 }
 
 impl Journal {
-    /// Loads the records from the disk, in order. `last_sequence` is the newest number that was
-    /// ever used. `applied` must have all entries that are known to be committed, because each
+    /// Loads the records from the disk, in order. `last_sequence` is the newest number that the disk
+    /// counts as used. `applied` must have all entries that are known to be committed, because each
     /// record takes over what it lacks from the applied binding.
     pub fn load(
         applied: &impl LedgerView,
-        me: MemberId,
         records: impl Iterator<Item = JournalRecord>,
         last_sequence: u64,
         now: PromiseTime,
     ) -> Journal {
-        let merged = merged_sequence(applied.globals(), me);
-        let mut journal =
-            Journal { last_sequence: last_sequence.max(merged), ..Journal::default() };
+        let mut journal = Journal { last_sequence, ..Journal::default() };
         for record in records {
             journal.take(applied, &record, now);
             if let Some(lease) = record.details.v6()

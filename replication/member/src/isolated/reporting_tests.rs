@@ -88,7 +88,7 @@ fn a_short_renewal_after_an_outage_keeps_its_time_through_a_restart_and_a_slow_m
         BindingTimes::of(binding, view).past(binding.cltt)
     };
 
-    let journal = Journal::load(&table, A, [record.clone()].into_iter(), 2, rebooted(40));
+    let journal = Journal::load(&table, [record.clone()].into_iter(), 2, rebooted(40));
     assert_eq!(last_transaction(&MemberView::new(&table, &journal, A, None)), rebooted(30).wall);
 
     // The merge reaches the leader 10 s after it was sent.

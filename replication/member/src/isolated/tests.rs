@@ -258,7 +258,7 @@ fn an_address_that_had_a_former_client_is_not_free_after_a_promise() {
     assert_eq!(free(&member), (Some(ip(3)), 2), "after a change of the applied state");
 
     let mut restarted = IsolatedMember::new(&[], vec![]);
-    restarted.journal = Journal::load(&member.table, A, [record].into_iter(), 1, at(20));
+    restarted.journal = Journal::load(&member.table, [record].into_iter(), 1, at(20));
     restarted.table = member.table;
     restarted.isolated.update(&restarted.table, &restarted.journal, Narrowing::default());
     assert_eq!(free(&restarted), (Some(ip(3)), 2), "after a restart");
@@ -344,7 +344,7 @@ fn a_journal_record_keeps_its_time_across_a_reboot() {
     let rebooted =
         |seconds| PromiseTime { off_millis: 600_000, wall: at(seconds + 600).wall, ..at(seconds) };
     let after = JournalRecord { off_millis: 600_000, ..member.promise(&bind(4, 8), 30) };
-    member.journal = Journal::load(&member.table, A, [before, after].into_iter(), 2, rebooted(40));
+    member.journal = Journal::load(&member.table, [before, after].into_iter(), 2, rebooted(40));
     let view = member.view();
     let ages = [1, 3, 4].map(|last| {
         let binding = view.binding(ip(last)).expect("bound");
@@ -362,7 +362,7 @@ fn after_a_restart_a_record_does_not_hide_a_later_committed_transaction() {
     let commands = vec![Command::Bind(Box::new(bind(1, 1)))];
     let proposals = vec![Proposal { member: B, session: Session(1), sequence: 99, commands }];
     apply(&mut table, index + 1, Batch { log_time: LogTime::of(at(20).lease), proposals });
-    let journal = Journal::load(&table, A, [record].into_iter(), 1, at(30));
+    let journal = Journal::load(&table, [record].into_iter(), 1, at(30));
     let view = crate::MemberView::new(&table, &journal, A, None);
     assert_eq!(view.binding(ip(1)).map(|binding| binding.promised_by), Some(B));
 }
@@ -396,7 +396,7 @@ fn a_promise_is_over_for_others_when_the_machine_was_off_for_long() {
 fn a_member_that_restarts_goes_on_where_its_journal_ends() {
     let mut before = IsolatedMember::new(&[], vec![]);
     let record = before.promise(&bind(3, 7), 10);
-    let journal = Journal::load(&before.table, A, [record].into_iter(), 1, at(15));
+    let journal = Journal::load(&before.table, [record].into_iter(), 1, at(15));
     let narrowing = Narrowing::default();
     let isolated = Isolated::begin(&before.table, &journal, A, Session(3), narrowing, Vec::new());
     let mut after = IsolatedMember { table: before.table.clone(), journal, isolated };

@@ -193,7 +193,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
             let view = ledger.view();
             let standing = &publication.load().standing;
             let now = standing.promise_time(clocks.boot(), clocks.wall(), view.globals().log_time);
-            let gate = JournalGate::new(me, load_journal(&*log, &*view, me, merged, now)?);
+            let gate = JournalGate::new(me, load_journal(&*log, &*view, merged, now)?);
             match found.repair.is_some_and(Repair::is_unproven) {
                 // It answers no leasequeries, and its unapplied log may be long.
                 true => gate,
@@ -350,7 +350,6 @@ fn forget_merged_journal(log: &dyn LogStore, merged: u64) -> Result<(), Replicat
 fn load_journal(
     log: &dyn LogStore,
     view: &impl LedgerView,
-    me: MemberId,
     merged: u64,
     now: PromiseTime,
 ) -> Result<Journal, ReplicationError> {
@@ -362,6 +361,6 @@ fn load_journal(
             None
         }
     });
-    let journal = Journal::load(view, me, records, log.journal_bounds().last_used, now);
+    let journal = Journal::load(view, records, log.journal_bounds().last_used.max(merged), now);
     failure.map_or(Ok(journal), |error| Err(error.into()))
 }

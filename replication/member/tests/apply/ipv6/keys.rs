@@ -91,7 +91,7 @@ fn a_journaled_lease_is_found_without_its_space() {
             .expect("a promise has a record")
             .record
     });
-    let gate = JournalGate::new(A, Journal::load(&older.table, A, records.into_iter(), 2, now));
+    let gate = JournalGate::new(A, Journal::load(&older.table, records.into_iter(), 2, now));
     // Before and after the member has caught up.
     for view in [gate.view(&older.table), gate.view(&cluster.table)] {
         for lease in leases {
