@@ -10,7 +10,7 @@ use super::truth::{Transaction, Truth};
 use crate::leased::{Leased, device};
 use crate::oracle::{CLOCK_ERROR_MILLIS, Promise, Proof, number_of};
 use crate::world::{World, trace};
-use replication_ledger::{BindingState, LedgerView};
+use replication_ledger::{Binding, BindingState, LedgerView};
 use server_requestor::Reconciler;
 use std::rc::Rc;
 
@@ -138,7 +138,13 @@ impl World {
         let mut known = truth.of(lease).filter(|known| node.knows(known.proof));
         let excuse = match recovered_at.filter(|_| is_lost) {
             // The address has had another client since the recovery, whose lease has ended.
-            Some(at) => known.any(|known| known.at >= at).then_some(Excuse::LostInRecovery),
+            // Or an operator has reset it since.
+            Some(at) => {
+                let is_reset = |binding: &Binding| binding.state == BindingState::Reset;
+                let has_ended = known.any(|known| known.at >= at)
+                    || lease.binding(&node.table).is_some_and(is_reset);
+                has_ended.then_some(Excuse::LostInRecovery)
+            }
             // The release in its own journal is the last that it has heard of the address.
             None => known
                 .max_by_key(|known| (known.at, !known.is_grant))
@@ -148,7 +154,11 @@ impl World {
                 })
                 .map(|_| Excuse::ServerNotAsked),
         };
-        Err((format!("member {server} denies {lease} in mode {mode}: {promise:?}"), excuse))
+        let view = node.journal.view(&node.table);
+        let times = lease.binding(view.for_queries()).map(|known| (known.state, known.cltt));
+        let gaps = node.knowledge(self.now).gaps(view.globals(), lease.ipv6().is_some());
+        let why = format!("member {server} denies {lease} in mode {mode}: {promise:?}");
+        Err((format!("{why}\n  {times:?}, {gaps:?}"), excuse))
     }
 
     /// Judges the reconciled record of a lease whose promise runs.
@@ -281,10 +291,9 @@ impl World {
         let view = node.journal.view(&node.table);
         let Some(binding) = end.lease.binding(view.for_queries()) else { return false };
         // Another lineage may have a different entry with the same index and term.
-        let has_changed = match end.proof {
-            Proof::Entry { index, .. } => binding.changed_index >= index as u64,
-            Proof::Record { .. } => true,
-        };
+        let is_common = matches!((end.proof, view.globals().assertion),
+            (Proof::Entry { index, .. }, Some(assertion)) if index as u64 <= assertion.known_index);
+        let is_in_lineage = is_common || end.lineage.is_none_or(|lineage| lineage == node.lineage);
         // After a lossy recovery, a lease that followed an earlier end may be missing. So may the
         // lease of the host that was found at a declined address.
         let is_certain = truth
@@ -292,7 +301,7 @@ impl World {
             .is_none_or(|at| at < end.at && binding.state != BindingState::Declined);
         node.standing_now(self.now).1.serves()
             && node.knows(end.proof)
-            && has_changed
+            && is_in_lineage
             && is_certain
             && end.lease.is_in_pool(&view)
             && binding.state != BindingState::Active

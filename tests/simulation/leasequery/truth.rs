@@ -32,6 +32,8 @@ pub(super) struct Transaction {
     /// The time at which it was written into the leader's log or the journal.
     pub(super) at: i64,
     pub(super) proof: Proof,
+    /// The lineage of its entry. `None` for a journal record.
+    pub(super) lineage: Option<u64>,
 }
 
 #[derive(Default)]
@@ -92,7 +94,7 @@ impl Truth {
         let member = record.member.0 as usize - 1;
         let proof = Proof::Record { member, sequence: record.sequence };
         let sender = (&record.client, &record.hardware, &record.details);
-        self.add(record.address, sender, record.kind == JournalKind::Promise, now, proof);
+        self.add(record.address, sender, record.kind == JournalKind::Promise, now, proof, None);
     }
 
     /// Notes the leases that a member reports or hands over without applying them. They may never be committed.
@@ -102,7 +104,8 @@ impl Truth {
             let commands = batch.proposals.iter().flat_map(|proposal| &proposal.commands);
             for bind in commands.filter_map(Command::bind) {
                 let sender = (&bind.client, &bind.hardware, &bind.details);
-                self.add(bind.address, sender, true, entry.written_at, node.proof_of(index));
+                let proof = node.proof_of(index);
+                self.add(bind.address, sender, true, entry.written_at, proof, Some(node.lineage));
             }
         }
     }
@@ -129,7 +132,14 @@ impl Truth {
             }
             Command::Release { address, .. } | Command::Decline { address, .. } => {
                 if let Some(Binding { client, hardware, details, .. }) = changed(*address) {
-                    self.add(*address, (client, hardware, details), false, at, proof);
+                    self.add(
+                        *address,
+                        (client, hardware, details),
+                        false,
+                        at,
+                        proof,
+                        Some(node.lineage),
+                    );
                 }
                 None
             }
@@ -137,7 +147,8 @@ impl Truth {
             _ => command.bind(),
         };
         if let Some(bind) = bind.filter(|bind| changed(bind.address).is_some()) {
-            self.add(bind.address, (&bind.client, &bind.hardware, &bind.details), true, at, proof);
+            let sender = (&bind.client, &bind.hardware, &bind.details);
+            self.add(bind.address, sender, true, at, proof, Some(node.lineage));
         }
     }
 
@@ -148,6 +159,7 @@ impl Truth {
         is_grant: bool,
         at: i64,
         proof: Proof,
+        lineage: Option<u64>,
     ) {
         let lease = Leased::of(address, details.v6());
         let peer = details.v6().and_then(|lease| lease.path().hops().last());
@@ -157,7 +169,7 @@ impl Truth {
         };
         let line = details.relay_sub_option(CIRCUIT_ID).and_then(last);
         self.leases.insert(lease);
-        self.transactions.push(Transaction { lease, client, line, is_grant, at, proof });
+        self.transactions.push(Transaction { lease, client, line, is_grant, at, proof, lineage });
     }
 
     /// Notes a partner-down, which begins `lineage`.
