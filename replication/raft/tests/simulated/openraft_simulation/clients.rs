@@ -5,15 +5,20 @@ use super::machine::Machine;
 use super::network::{Kind, LEASE_SECONDS, Leased, Network};
 use super::oracle::{Oracle, is_shown, true_millis};
 use super::requests::{End, Request};
+use crate::support::runtime::SimRuntime;
 use crate::support::simulated::Draws;
+use openraft::AsyncRuntime;
 use parking_lot::Mutex;
 use replication_ledger::{Command, LedgerView, Outcome, Refusal};
 use std::sync::Arc;
+use std::time::Duration;
 
 /// Number of clients.
 const CLIENTS_LEN: u64 = 30;
 /// The longest way of a message from its relay agent to a server, in milliseconds.
 const DELAY_MILLIS_MAX: u64 = 1_500;
+/// The time after which a client repeats its request.
+const RETRANSMISSION: Duration = Duration::from_secs(8);
 /// How often a client restarts in one loop.
 const RESTARTS: u32 = 6;
 
@@ -191,7 +196,12 @@ impl Clients {
                 }
                 let bind = at.member.with_view(|view| request.bind(view, promise.lease));
                 let bind = Box::new(bind.expect("a running lease has a key"));
-                let outcome = at.member.propose(Command::Bind(bind)).await;
+                let mut outcome = at.member.propose(Command::Bind(bind.clone())).await;
+                if matches!(outcome, Err(_) | Ok(Outcome::Refused(Refusal::StaleSession))) {
+                    // A server may lose the quorum again right after its return.
+                    SimRuntime::sleep(RETRANSMISSION).await;
+                    outcome = at.member.propose(Command::Bind(bind)).await;
+                }
                 let declined = matches!(outcome, Ok(Outcome::Refused(Refusal::Declined)));
                 if !declined && !matches!(outcome, Ok(Outcome::Bound { .. })) {
                     self.oracle.fail(format!(
