@@ -6,6 +6,7 @@
 //! before they meet each other.
 
 use super::machine::Machine;
+use super::oracle::true_millis;
 use super::world::World;
 use crate::support::in_quorum;
 use crate::support::simulated::{DiskImage, wants_restart};
@@ -54,6 +55,7 @@ impl World {
         let (len, first) = (self.machines.len(), self.draws.below(6) as usize);
         let victims: Vec<usize> = (first..first + count).map(|position| position % len).collect();
         let images = self.take_snapshots(&victims).await;
+        let cut_at = true_millis();
         if self.draws.below(2) == 0 {
             // The lost disk has a journal, or entries that the intact member lacks.
             self.cut_off(if count == 1 { victims[0] } else { (first + count) % len });
@@ -70,6 +72,7 @@ impl World {
         self.heal();
         if let [one, other] = victims[..] {
             self.oracle.lost_entries();
+            self.oracle.lost_entries_since(cut_at);
             self.cut(one, other);
             self.cut(other, one);
         }

@@ -13,6 +13,7 @@ use parking_lot::Mutex;
 use replication_ledger::{BindingState, Globals, LedgerView, Outcome, ReferenceTable, Timestamp};
 use replication_member::Mode;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 /// The time of a correct wall clock at the start of a run, in milliseconds since 1970.
@@ -82,6 +83,8 @@ struct State {
     kept_since: u64,
     /// True after a restore or a damaged majority. Records of lagging members may then conflict.
     has_lost_entries: bool,
+    /// The periods whose entries only a majority had that was then reverted.
+    lost_periods: Vec<RangeInclusive<u64>>,
     /// The time of the last of these, or of a lossy partner-down.
     lossy_recovery_at: Option<u64>,
     counts: Counts,
@@ -174,6 +177,11 @@ impl Oracle {
         self.lost_journal();
         self.lossy_recovery();
         self.0.lock().has_lost_entries = true;
+    }
+
+    /// Records that the entries since this time are lost, and that the known leases are renewed.
+    pub(crate) fn lost_entries_since(&self, begin: u64) {
+        self.0.lock().lost_periods.push(begin..=true_millis());
     }
 
     pub(crate) fn lossy_recovery(&self) {
@@ -383,7 +391,11 @@ impl State {
         let is_near = |lease: &Leased| lease.overlaps(promise.lease);
         let near = self.running.iter().filter(|(lease, _)| is_near(lease)).flat_map(|it| it.1);
         for other in near.filter(|it| it.client != promise.client && it.over > now + clock_error) {
-            if self.falsely_asserted && other.epoch != promise.epoch {
+            // Section 9: a recovered majority renews a lease whose release it has lost [AV-F4].
+            let is_end_lost = self.lost_periods.iter().any(|lost| {
+                lost.contains(&other.acked_at) && given_up.is_some_and(|at| at >= lost.start())
+            });
+            if is_end_lost || self.falsely_asserted && other.epoch != promise.epoch {
                 self.counts.overlaps += 1;
                 self.disputed.extend([promise.lease, other.lease]);
             } else {
