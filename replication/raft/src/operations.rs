@@ -166,8 +166,10 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         let role = self.ledger.view().globals().members.get(&sender).map(|known| known.role);
         let is_permitted = role.is_some_and(|role| request.may_come_from(sender, role));
         // If there is no leader, this member must at least reach the sender.
+        // [AV-R1] If the member still answers at its known address, the sender may be a clone.
         if let LeaderRequest::Move(member, address) = &request
             && *member == sender
+            && !self.published().member.peers().reached(self.clocks.boot()).contains(&sender)
             && let Some((_, known)) = self.others().into_iter().find(|(id, _)| *id == sender)
         {
             self.peers.redirect(sender.0, &known.address, &address.address);

@@ -261,6 +261,7 @@ fn a_clone_stays_replaced_while_its_original_runs() {
         story.run(10).await;
         assert_eq!((story.member(3).mode(), story.member(1).mode()), (REPLACED, Mode::Quorum));
         assert_eq!(session(story), before, "the original was not disturbed");
+        assert!(story.member(0).status().reaches(MemberId(3), MemberId(2)));
     });
 }
 
