@@ -203,7 +203,9 @@ impl Clients {
                     outcome = at.member.propose(Command::Bind(bind)).await;
                 }
                 let declined = matches!(outcome, Ok(Outcome::Refused(Refusal::Declined)));
-                if !declined && !matches!(outcome, Ok(Outcome::Bound { .. })) {
+                // It may have expired during a retransmission.
+                let is_over = promise.over <= true_millis() + 1_000;
+                if !declined && !is_over && !matches!(outcome, Ok(Outcome::Bound { .. })) {
                     self.oracle.fail(format!(
                         "after everything is mended {promise:?} is not renewed at {}: {outcome:?}",
                         at.id
