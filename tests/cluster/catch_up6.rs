@@ -11,7 +11,8 @@ use tests::stream::{Connection, Framing};
 use tests::wait::{self, TIMEOUT};
 
 use crate::outage_fixture::{
-    TOLERANCE, boot_without_contact, network, unix_now, wait_for_isolation,
+    TOLERANCE, boot_into_isolation, network, unix_now, wait_for_isolation,
+    wait_for_stored_authority,
 };
 
 const ACTIVELEASEQUERY: u8 = 22;
@@ -118,12 +119,13 @@ fn a_catch_up_has_the_leases_from_a_partition_or_says_that_data_is_missing() -> 
          [leasequery.active]\nenabled = true\ninsecure = true\nidle_timeout = '1s'\n"
     );
     let mut cluster = Cluster::start6(2, false, &(network() + &settings))?;
+    wait_for_stored_authority();
     let servers = cluster.servers6();
     // This succeeds once the second server has its share of the pools.
     wait::success(|| Client6::new(9).obtain(&cluster.relay6(1)?).map(drop))?;
     cluster.wait_level()?;
     cluster.members[1].kill()?;
-    boot_without_contact(&mut cluster, 1)?;
+    boot_into_isolation(&mut cluster, 1)?;
     wait_for_isolation(&cluster.members[0])?;
 
     let mut queries = Vec::new();

@@ -43,13 +43,27 @@ pub(crate) fn new_boot(cluster: &Cluster) -> Result<String> {
     preloaded(cluster.folder(), "new_boot", include_str!("new_boot.c"))
 }
 
+/// Waits until a new pair has stored its authority, without which a server boots into silence. It is
+/// stored once a second, and no status shows that.
+pub(crate) fn wait_for_stored_authority() {
+    wait::hold(Duration::from_secs(4));
+}
+
 pub(crate) fn wait_for_isolation(member: &MemberProcess) -> Result<()> {
     wait::until("isolation", TIMEOUT, || (status(member).ok()?["mode"] == "isolated").then_some(()))
         .with_context(|| member.last_words())
 }
 
-/// Boots a stopped server where it reaches no other member, and waits until it is isolated. Its
-/// next start is a boot with contact.
+/// Boots a server of a pair without contact, and waits until it is isolated.
+pub(crate) fn boot_into_isolation(cluster: &mut Cluster, server: usize) -> Result<()> {
+    boot_without_contact(cluster, server)?;
+    wait_for_isolation(&cluster.members[server])
+}
+
+/// Boots a stopped server where it reaches no other member. Its next start is a boot with contact.
+///
+/// The boot clock keeps its value, so the outage seems to be at least as long as this machine's
+/// uptime. A server that can be outvoted is therefore silent if the uptime exceeds the MCLT.
 pub(crate) fn boot_without_contact(cluster: &mut Cluster, server: usize) -> Result<()> {
     let port = cluster.members[server].addresses.peer.port();
     let source = format!("#define PEER_PORT {port}\n{}", include_str!("cut_off.c"));
@@ -59,7 +73,7 @@ pub(crate) fn boot_without_contact(cluster: &mut Cluster, server: usize) -> Resu
     member.set_environment("LD_PRELOAD", &format!("{new_boot} {cut_off}"));
     member.start()?;
     member.set_environment("LD_PRELOAD", &new_boot);
-    wait_for_isolation(member)
+    Ok(())
 }
 
 /// Runs `leasehold leasequery`. Returns its exit status, and the active records.

@@ -15,7 +15,7 @@ use tests::wait::{self, TIMEOUT};
 use crate::clock_skew::skewed_clock;
 use crate::outage_fixture::{
     OUTAGE, TOLERANCE, ask, denies_nothing, leasequery_reports_within, mac, network, new_boot,
-    record_of, reported, unix_now, wait_for_isolation,
+    record_of, reported, unix_now, wait_for_isolation, wait_for_stored_authority,
 };
 
 /// Gives client `number` leases of both families. Returns the times at which that may be reported.
@@ -49,6 +49,7 @@ fn is_reported_within(
 fn past_times_do_not_move_when_servers_reboot() -> Result<()> {
     let mut cluster = Cluster::start6(2, false, &network())?;
     let new_boot = new_boot(&cluster)?;
+    wait_for_stored_authority();
     let committed = subscribe(&cluster, 0, 1)?;
     cluster.wait_level()?;
     cluster.members.iter_mut().for_each(|member| member.set_environment("LD_PRELOAD", &new_boot));

@@ -16,8 +16,8 @@ use tests::wait::{self, TIMEOUT};
 
 use crate::lineages::{back_up, restore};
 use crate::outage_fixture::{
-    BULK, OUTAGE, TOLERANCE, UDP4, ask, boot_without_contact, denies_nothing,
-    leasequery_reports_within, mac, network, unix_now,
+    BULK, OUTAGE, TOLERANCE, UDP4, ask, boot_into_isolation, boot_without_contact, denies_nothing,
+    leasequery_reports_within, mac, network, unix_now, wait_for_stored_authority,
 };
 
 /// Transactions that are this far apart can always be ordered.
@@ -155,6 +155,7 @@ fn the_newest_record_wins_between_a_restored_server_and_former_members() -> Resu
     cluster.apply(&network())?;
     cluster.wait_ready()?;
     has_its_share(&cluster.members[CUT_OFF], 2)?;
+    wait_for_stored_authority();
     let early_mover = Subscriber::connect(&cluster, CUT_OFF, 1, "old-line-1")?;
     let late_mover = Subscriber::connect(&cluster, CUT_OFF, 2, "old-line-2")?;
     let displaced = Subscriber::connect(&cluster, CUT_OFF, 3, "old-line-3")?;
@@ -163,7 +164,7 @@ fn the_newest_record_wins_between_a_restored_server_and_former_members() -> Resu
     cluster.members[..RESTORED].iter_mut().try_for_each(MemberProcess::kill)?;
 
     // The backup lacks what this server does without contact.
-    boot_without_contact(&mut cluster, CUT_OFF)?;
+    boot_into_isolation(&mut cluster, CUT_OFF)?;
     wait::hold(DISTINCT);
     let moved_before_restore = early_mover.move_to(&cluster, CUT_OFF, "new-line-1")?;
     let not_in_backup = Subscriber::connect(&cluster, CUT_OFF, 4, "new-line-4")?;
@@ -178,7 +179,7 @@ fn the_newest_record_wins_between_a_restored_server_and_former_members() -> Resu
     early_mover.is_reported_by(&cluster, &[RESTORED])?;
 
     wait::hold(OUTAGE);
-    boot_without_contact(&mut cluster, POWERED_OFF)?;
+    boot_into_isolation(&mut cluster, POWERED_OFF)?;
     for current in [&moved_after_restore, &successor, &moved_before_restore] {
         current.is_reported_by(&cluster, &[POWERED_OFF, RESTORED, CUT_OFF])?;
     }
