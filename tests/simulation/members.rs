@@ -56,6 +56,8 @@ pub(crate) enum Payload {
 pub(crate) struct Entry {
     pub(crate) term: u64,
     pub(crate) payload: Payload,
+    /// Index of the newest membership up to this entry. It saves a search of the log at each turn.
+    pub(crate) membership_index: usize,
     /// True time at which the leader wrote it.
     pub(crate) written_at: i64,
     /// True once the requestor's oracle has its transactions.
@@ -355,7 +357,16 @@ impl Node {
 
     /// Returns the membership in force: the newest in the log, committed or not.
     pub(crate) fn voters(&self) -> Option<&Voters> {
-        self.memberships(0).next()
+        self.voters_at(self.log.len())
+    }
+
+    /// Returns the newest membership up to the entry `index`.
+    fn voters_at(&self, index: usize) -> Option<&Voters> {
+        let entry = &self.log[index.checked_sub(1)?];
+        match &self.log[entry.membership_index - 1].payload {
+            Payload::Voters(voters) => Some(voters),
+            Payload::Batch(_) | Payload::Blank => unreachable!("logs with a common entry match"),
+        }
     }
 
     /// Returns the memberships after the index `after`, newest first.
@@ -368,11 +379,7 @@ impl Node {
 
     /// Returns every voter set from the last committed membership to the end of the log.
     pub(crate) fn voter_sets(&self) -> Vec<&BTreeSet<MemberId>> {
-        let committed =
-            self.log[..self.commit].iter().rev().find_map(|entry| match &entry.payload {
-                Payload::Voters(voters) => Some(voters),
-                Payload::Batch(_) | Payload::Blank => None,
-            });
+        let committed = self.voters_at(self.commit);
         let unconfirmed = self.memberships(self.commit);
         committed.into_iter().chain(unconfirmed).flat_map(|voters| &voters.sets).collect()
     }

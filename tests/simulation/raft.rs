@@ -82,6 +82,7 @@ impl World {
         let entry = Rc::new(Entry {
             term: 1,
             payload: Payload::Voters(voters),
+            membership_index: 1,
             written_at: 0,
             is_noted: true.into(),
         });
@@ -193,8 +194,18 @@ impl World {
         self.counts.entries += 1;
         let now = self.now;
         let node = &mut self.nodes[me];
-        let term = node.term;
-        node.log.push(Rc::new(Entry { term, payload, written_at: now, is_noted: false.into() }));
+        let membership_index = match (&payload, node.log.last()) {
+            (Payload::Batch(_) | Payload::Blank, Some(last)) => last.membership_index,
+            _ => node.log.len() + 1,
+        };
+        let (term, is_noted) = (node.term, false.into());
+        node.log.push(Rc::new(Entry {
+            term,
+            payload,
+            membership_index,
+            written_at: now,
+            is_noted,
+        }));
         node.log_grew(now);
     }
 
