@@ -34,8 +34,10 @@ impl AddressState {
             BindingState::Reset => DhcpState::Reset,
             BindingState::Free => free,
         };
-        // [B-37] Another member made the promise.
-        AddressState { dhcp_state, is_remote: binding.promised_by != me }
+        // [B-37] An expiry or a reset takes place on all members. It keeps the last transaction, so
+        // as remote data it would lose against the outdated lease at the member that granted it.
+        let is_common = matches!(binding.state, BindingState::Expired | BindingState::Reset);
+        AddressState { dhcp_state, is_remote: binding.promised_by != me && !is_common }
     }
 }
 
@@ -67,10 +69,10 @@ mod tests {
                 AddressState::from_binding(Some(&binding), DhcpState::Remote, MemberId(1), runs);
             assert_eq!(found.dhcp_state, expected, "{state}");
             assert!(!found.is_remote);
-            assert!(
-                AddressState::from_binding(Some(&binding), found.dhcp_state, MemberId(2), runs)
-                    .is_remote
-            );
+            let other =
+                AddressState::from_binding(Some(&binding), found.dhcp_state, MemberId(2), runs);
+            let is_common = [BindingState::Expired, BindingState::Reset].contains(&state);
+            assert_eq!(other.is_remote, !is_common, "{state}");
         };
         check(BindingState::Active, true, DhcpState::Active);
         check(BindingState::Active, false, DhcpState::Expired);
