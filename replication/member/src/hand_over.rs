@@ -110,10 +110,14 @@ fn record_of(
 ) -> JournalRecord {
     let reservation = Reserved::of(all, binding.address);
     let is_revoked = binding.state == BindingState::Reset;
-    // [AV-T2] The outages of this log are part of the age.
+    // [AV-T2] The outages of this log are part of the age. So is the lag of the lease clock, if the
+    // last entry arrived late. The receiver adds the time for which this machine was off since.
+    let clock = &all.globals().wall_clock;
+    let off_millis = now.off_millis.saturating_sub(now.contact_off_millis);
+    let lag_millis = now.wall.millis_since(now.lease.plus_millis(clock.offset_millis()));
+    let lag_millis = lag_millis.saturating_sub_unsigned(off_millis).max(0);
     let running_of = |time: PastTime| {
-        let outage_millis = all.globals().wall_clock.outage_millis_since(time);
-        now.running_of(time.log_time().plus_millis(-outage_millis))
+        now.running_of(time.log_time().plus_millis(-clock.outage_millis_since(time) - lag_millis))
     };
     JournalRecord {
         member,

@@ -159,6 +159,24 @@ fn a_revoked_lease_is_handed_over_until_its_time_is_over() {
     assert_eq!((keys.len(), handed(now), handed(later)), (2, keys, vec![]));
 }
 
+// proves [AV-T2]
+#[test]
+fn a_late_lease_clock_does_not_make_a_handed_over_transaction_newer() {
+    let mut lost = Cluster::with_ipv6(settings6(56));
+    assert!(is_bound(lost.bind(A, "10.0.0.4", 3)));
+    let receiver = Receiver { merged_sequence: 0, epoch_index: 0, known_index: 0, needs_log: true };
+    let (_, now) = isolated(&lost, Narrowing::default());
+    let wall = now.lease.plus_millis(lost.table.globals().wall_clock.offset_millis());
+    let handed = |lag_millis, off_millis| {
+        let now = PromiseTime { wall: wall.plus_millis(lag_millis), off_millis, ..now };
+        let mut records =
+            plan_hand_over(&lost.table, std::iter::empty(), B, Session(1), receiver, now);
+        records.next().expect("it has a lease").cltt
+    };
+    assert_eq!(handed(4_000, 0), handed(0, 0).plus_millis(-4_000));
+    assert_eq!(handed(4_000, 4_000), handed(0, 0), "the merge counts the time off");
+}
+
 // proves [AV-E1]
 #[test]
 fn an_old_lossy_recovery_concerns_only_the_members_that_it_replaced() {
