@@ -26,7 +26,7 @@ pub(crate) struct Skew {
 }
 
 /// Measures the skew. Entries that arrive late make it look larger, so a small increase counts only
-/// if a clock has stepped, or if it lasts.
+/// if a clock has stepped by as much, or if it lasts.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct SkewMeter {
     /// The skew that the boot clock would have shown at the last measurement. Only steps change it.
@@ -54,14 +54,15 @@ impl SkewMeter {
         let steps_millis = own_wall.millis_since(Timestamp(0).plus_millis(boot.0));
         let steps_millis = steps_millis.saturating_sub(offset_millis);
         let before = self.steps_millis.replace(steps_millis);
-        let has_stepped =
-            before.is_some_and(|before| before.abs_diff(steps_millis) >= SKEW_STEP_MILLIS);
+        let step = before.map_or(0, |before| steps_millis.saturating_sub(before));
         let increase = self.increase.take();
         let Some(known) = known else { return Skew { millis, boot_id } };
         let change = millis.saturating_sub(known.millis);
         if change.unsigned_abs() < SKEW_STEP_MILLIS {
             return Skew { boot_id, ..known };
         }
+        // A pause of the machine also looks like a step, but does not change the skew.
+        let has_stepped = change.abs_diff(step) < SKEW_STEP_MILLIS;
         if has_stepped || !(0..=DELAY_MAX_MILLIS).contains(&change) {
             return Skew { millis, boot_id };
         }
@@ -156,5 +157,20 @@ mod tests {
         assert_eq!(skews(&[(0, 0, 0), (1, 4, 0), (2, 0, 0)]), [0, 4, 0]);
         assert_eq!(skews(&[(0, 0, 0), (1, 0, 4), (2, 0, 0), (40, 0, 4)]), [0, 0, 0, 0]);
         assert_eq!(skews(&[(0, 0, 0), (1, 0, 4), (20, 0, 2), (40, 0, 4)]), [0, 0, 0, 2]);
+    }
+
+    // proves [AV-T4]
+    #[test]
+    fn a_delay_after_a_pause_is_no_step() {
+        let sample = |own_wall, lease| SkewSample {
+            boot_id: 1,
+            boot: BootTime(0),
+            own_wall: Timestamp::from_seconds(own_wall),
+            lease: Timestamp::from_seconds(lease),
+            offset_millis: 0,
+        };
+        let mut meter = SkewMeter::default();
+        let before = meter.measure(None, sample(1_000, 1_000));
+        assert_eq!(meter.measure(Some(before), sample(1_180, 1_174)), before);
     }
 }
