@@ -124,6 +124,11 @@ pub(crate) struct Kept {
 }
 
 impl Kept {
+    /// The cluster's wall time at the last transaction.
+    fn recorded_at(&self) -> Timestamp {
+        self.binding.cltt.log_time().plus_millis(self.offsets.wall_millis)
+    }
+
     fn is_continued_by(&self, record: &JournalRecord) -> bool {
         self.binding.has_holder(&record.client, &record.hardware, &record.details)
     }
@@ -264,6 +269,7 @@ impl Journal {
         let offsets = JournalOffsets {
             wall_millis: now.wall_of(record).max(replaced).millis_since(logged),
             running_millis: record.cltt.millis_since(RunningTime(logged.0)),
+            running_until: record.until,
             logged_until: Timestamp(0),
         };
         let kept = Kept {
@@ -358,14 +364,18 @@ impl Journal {
         address: LeaseKey,
     ) -> Option<&Binding> {
         let kept = self.records.get(&address)?;
-        let recorded_at = kept.binding.cltt.log_time().plus_millis(kept.offsets.wall_millis);
         let is_newer = |known: &Binding| {
             known.changed_index <= kept.base_index
-                || applied.globals().wall_clock.time_of(known.cltt) <= recorded_at
+                || applied.globals().wall_clock.time_of(known.cltt) <= kept.recorded_at()
         };
         let counts = kept.sequence > merged_sequence(applied.globals(), me)
             && applied.binding(address).is_none_or(is_newer);
         counts.then_some(&kept.binding)
+    }
+
+    /// The cluster's wall time at the last transaction of an address's record.
+    pub(crate) fn recorded_at(&self, address: LeaseKey) -> Option<Timestamp> {
+        self.records.get(&address).map(|kept| kept.recorded_at())
     }
 
     /// See [`LedgerView::journal_offsets`]. `binding` may be a copy.

@@ -16,7 +16,8 @@ use std::collections::BTreeMap;
 /// The bindings that would result from the unapplied end of the log at the start.
 #[derive(Clone, Debug, Default)]
 pub struct UnappliedLeases {
-    bindings: BTreeMap<LeaseKey, Binding>,
+    /// Each with the wall time of its entry.
+    bindings: BTreeMap<LeaseKey, (Binding, Timestamp)>,
     by_key: AddressIndex,
     /// The index of the last entry with a lease.
     last_index: u64,
@@ -32,10 +33,10 @@ impl UnappliedLeases {
                 _ => true,
             };
             for bind in proposal.commands.iter().filter(is_valid).filter_map(Command::bind) {
-                let known = self.bindings.get(&bind.address).or(applied.binding(bind.address));
+                let known = self.get(bind.address).or(applied.binding(bind.address));
                 let binding = bound_by(known, bind, proposal.member, batch.log_time.at);
                 Key::of(&binding).for_each(|key| self.by_key.insert(key.hashed(), bind.address));
-                self.bindings.insert(bind.address, binding);
+                self.bindings.insert(bind.address, (binding, batch.log_time.wall));
                 self.last_index = index;
             }
         }
@@ -47,12 +48,17 @@ impl UnappliedLeases {
     }
 
     pub(crate) fn get(&self, address: LeaseKey) -> Option<&Binding> {
-        self.bindings.get(&address)
+        self.bindings.get(&address).map(|(binding, _)| binding)
+    }
+
+    /// The cluster's wall time at which the lease of an address was proposed.
+    pub(crate) fn recorded_at(&self, address: LeaseKey) -> Option<Timestamp> {
+        self.bindings.get(&address).map(|(_, wall)| *wall)
     }
 
     /// Returns the bindings from `first` on, ascending by address.
     pub(crate) fn bindings_from(&self, first: LeaseKey) -> impl Iterator<Item = &Binding> {
-        self.bindings.range(first..).map(|(_, binding)| binding)
+        self.bindings.range(first..).map(|(_, (binding, _))| binding)
     }
 
     /// Returns the addresses that may have this key, ascending from `first`.

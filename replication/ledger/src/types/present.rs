@@ -1,6 +1,6 @@
 //! Converts the times of a binding for requestors and operators [AV-T4].
 
-use crate::{Binding, LedgerView, PastTime, Timestamp, WallClock};
+use crate::{Binding, LedgerView, PastTime, RunningTime, Timestamp, WallClock};
 
 /// What is added to an age if a reboot of unknown length lies within it. The record then loses
 /// against those of other servers.
@@ -13,6 +13,8 @@ pub struct JournalOffsets {
     pub wall_millis: i64,
     /// The same for the member's running time.
     pub running_millis: i64,
+    /// The end of the record's state, by the member's running time.
+    pub running_until: RunningTime,
     /// The end of the same client's promise in the log, or 0 if there is none.
     pub logged_until: Timestamp,
 }
@@ -94,7 +96,9 @@ impl Present {
     #[inline]
     pub fn end_of(self, binding: &Binding, view: &impl LedgerView) -> Timestamp {
         let Some(offsets) = view.journal_offsets(binding) else { return binding.until };
-        binding.until.plus_millis(self.jumped_millis(offsets).max(0)).max(offsets.logged_until)
+        let running_until = Timestamp(offsets.running_until.0);
+        let until = self.running_offset_millis.map(|offset| running_until.plus_millis(-offset));
+        binding.until.max(until.unwrap_or(binding.until)).max(offsets.logged_until)
     }
 
     /// The lease clock jumps when a member with a journal catches up. Its running time does not.

@@ -95,3 +95,34 @@ fn a_short_renewal_after_an_outage_keeps_its_time_through_a_restart_and_a_slow_m
     commit(&mut table, batch(660, A, plan_merges([record], 0, rebooted(50))));
     assert_eq!(last_transaction(&MemberView::of_applied(&table)), rebooted(30).wall);
 }
+
+// proves [AV-T2]
+#[test]
+fn a_record_keeps_its_length_if_the_lease_clock_was_behind_the_previous_one() {
+    let mut member = IsolatedMember::new(&[], vec![]);
+    member.promise(&Bind { lease_seconds: 10, ..bind(3, 7) }, 50);
+    let IsolatedMember { table, mut journal, isolated } = member;
+    let behind = PromiseTime { lease: at(20).lease, ..at(55) };
+    let renewal = Bind { lease_seconds: 100, ..bind(3, 7) };
+    let renewed = isolated.promise(&table, &journal, &renewal, behind, PromiseLimit::Open);
+    journal.take(&table, &renewed.expect("permitted").record, behind);
+
+    let view = MemberView::new(&table, &journal, A, None);
+    let end = present(at(55)).end_of(view.binding(ip(3)).expect("bound"), &view);
+    assert_eq!(end.lease_seconds_left(at(55).lease), 100);
+}
+
+// proves [AV-T4]
+#[test]
+fn an_unapplied_lease_after_an_outage_of_the_log_is_newer_than_the_journal() {
+    let mut member = IsolatedMember::new(&[], vec![]);
+    member.promise(&bind(1, 1), 300);
+    let mut entry = batch(10, B, vec![Command::Bind(Box::new(bind(1, 1)))]);
+    entry.log_time.wall = at(310).wall;
+    let mut unapplied = UnappliedLeases::default();
+    unapplied.add(&member.table, member.table.globals().applied_index + 1, &entry);
+
+    let gate = JournalGate::new(A, member.journal).with_unapplied(unapplied);
+    let view = gate.view(&member.table);
+    assert_eq!(view.for_queries().binding(ip(1)).map(|newest| newest.promised_by), Some(B));
+}

@@ -43,14 +43,16 @@ impl<'a, V: LedgerView> JournalView<'a, V> {
             return self.journal.shown(self.applied, self.me, address);
         }
         let record = self.journal.reported(self.applied, self.me, address);
-        let is_newest = |unapplied: &&Binding| {
-            record.or(self.applied.binding(address)).is_none_or(|known| {
-                // An entry may have the time of the one before it.
-                known.cltt < unapplied.cltt
-                    || record.is_none() && known.changed_index == unapplied.changed_index
-            })
+        let Some(pending) = self.pending() else { return record };
+        let is_newest = |unapplied: &&Binding| match record {
+            // [AV-T4] The lease clock of the record may include an outage of the log.
+            Some(_) => self.journal.recorded_at(address) < pending.recorded_at(address),
+            // An entry may have the time of the one before it.
+            None => self.applied.binding(address).is_none_or(|known| {
+                known.cltt < unapplied.cltt || known.changed_index == unapplied.changed_index
+            }),
         };
-        self.unapplied_binding(address).filter(is_newest).or(record)
+        pending.get(address).filter(is_newest).or(record)
     }
 
     fn pending(&self) -> Option<&'a UnappliedLeases> {
