@@ -85,13 +85,13 @@ fn wait(wait: &Wait, lacks_addresses: bool) -> Option<ServiceProblem> {
             ProblemKind::UnseenLeases,
             Critical,
             "Leases may be missing because a backup was restored, partner-down was declared, or \
-             the Raft log was damaged",
+             Raft logs were damaged or reverted",
         ),
         WaitKind::UnseenLeases6 => (
             ProblemKind::UnseenLeases,
             Critical,
             "IPv6 leases may be missing because a backup was restored, partner-down was declared, \
-             or the Raft log was damaged",
+             or Raft logs were damaged or reverted",
         ),
         WaitKind::LostServer => (
             ProblemKind::Wait,

@@ -13,6 +13,9 @@ const SKEW_SECONDS_MAX: f64 = 5.0;
 
 const PARTNER_DOWN: &str = "Start or reconnect another member. If all other members are powered \
                             off, run `leasehold cluster partner-down`.";
+/// A clone cannot rejoin, and `cluster replace` would remove its original.
+const IF_CLONE: &str = "If this machine is a copy of a member that is still running, just shut it \
+                        down. Otherwise, bring it back as follows.";
 /// [`silent`] fills in the placeholders.
 const REJOIN: &str = "Get a join token on {server}: run `leasehold cluster token`, or `leasehold \
                       cluster replace {id}` if {server} has no quorum. Then run `leasehold cluster \
@@ -72,7 +75,9 @@ pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
             "This member does not belong to a cluster yet".to_owned(),
             "The member is not serving clients.",
             "Create a cluster with `leasehold cluster init`. To join an existing cluster, run \
-             `leasehold cluster token` on one of its members, and `leasehold cluster join` here.",
+             `leasehold cluster token` on one of its members, and `leasehold cluster join` here. \
+             If this machine was a member and has lost its data, do not create a cluster: get the \
+             token with `leasehold cluster replace ID` instead.",
         )];
     }
     // A member that repairs its log exchanges no reports until every voter has answered.
@@ -187,6 +192,8 @@ fn silent(member: &Member, evidence: &Evidence) -> ServiceProblem {
     let other = evidence.servers().filter(|other| other.id != member.id).max_by_key(|s| s.contact);
     let (server, peer) =
         other.map_or(("another server", "HOST:PORT"), |other| (&other.name, &other.address));
+    let is_replaced = reason.as_deref() == Some(SilentReason::Replaced.as_str());
+    let advice = if is_replaced { format!("{IF_CLONE} {advice}") } else { (*advice).to_owned() };
     let advice = advice.replace("{id}", &member.id.to_string());
     let advice = advice.replace("{peer}", peer).replace("{server}", server);
     let found = problem(ProblemKind::Silent, severity, title, stand_ins(evidence), advice);
@@ -245,8 +252,7 @@ fn contact(member: &Member, evidence: &Evidence) -> Option<ServiceProblem> {
             Warning,
             format!("{name} has been unreachable{}", since.unwrap_or_default()),
             detail + " If another member also fails, clients may lose service.",
-            "Make sure that the member's machine is up and the leasehold service is running. The \
-             member will then catch up automatically.",
+            unreachable_advice(member, evidence),
         ));
     }
     let (from, to) = if member.heard { (name, &me) } else { (&me, name) };
@@ -263,6 +269,20 @@ fn contact(member: &Member, evidence: &Evidence) -> Option<ServiceProblem> {
             ),
         )
     })
+}
+
+/// An empty member never returns by itself, and a rolled-back one needs two other voters for that.
+fn unreachable_advice(member: &Member, evidence: &Evidence) -> String {
+    let voters = evidence.cluster.members.iter().filter(|other| other.voter).count();
+    let loss = match voters > 2 {
+        true => "was reinstalled",
+        false => "was reinstalled or reverted to a snapshot",
+    };
+    format!(
+        "Make sure that the member's machine is up and the leasehold service is running. The \
+         member will then catch up automatically. If it {loss}, run `leasehold cluster replace {}`.",
+        member.id
+    )
 }
 
 fn clock(member: &Member, evidence: &Evidence) -> Option<ServiceProblem> {

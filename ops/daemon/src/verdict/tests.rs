@@ -127,6 +127,18 @@ fn a_replaced_member_does_not_call_its_former_partner_unreachable() {
 }
 
 #[test]
+fn a_member_that_cannot_return_by_itself_gets_advice_that_works() {
+    let advice = |evidence: &Evidence| judge(evidence).items.remove(0).advice;
+    let gone = pair(&json!({}), [json!({}), json!({ "contact": false, "mode": null })]);
+    assert!(advice(&gone).ends_with("reverted to a snapshot, run `leasehold cluster replace 2`."));
+    let empty = pair(&json!({ "cluster": null }), [json!({}), json!({})]);
+    assert!(advice(&empty).contains("`leasehold cluster replace ID`"));
+    let replaced = json!({ "mode": "silent", "reason": "replaced" });
+    let clone = advice(&pair(&replaced, [replaced.clone(), json!({})]));
+    assert!(clone.starts_with("If this machine is a copy") && clone.contains("cluster rejoin"));
+}
+
+#[test]
 fn a_certificate_that_systemd_has_copied_needs_a_restart() {
     for (file, verb) in [("/etc/leasehold/tls/admin.pem", "restart"), ("/srv/admin.pem", "reload")]
     {
