@@ -123,6 +123,8 @@ impl World {
         self.apply_committed(me);
         self.nodes[me].load_journal(merged, now);
         if let Some(requestor) = &mut self.requestor {
+            // The ages of the journal's records are measured with the wall clock of this moment.
+            requestor.truth.note_turn(&self.nodes[me], now);
             requestor.truth.note_unapplied(&self.nodes[me]);
         }
     }

@@ -10,7 +10,7 @@ use super::truth::{Transaction, Truth};
 use crate::leased::{Leased, device};
 use crate::oracle::{CLOCK_ERROR_MILLIS, Promise, Proof, number_of};
 use crate::world::{World, trace};
-use replication_ledger::{Binding, BindingState, LedgerView};
+use replication_ledger::{Binding, BindingState, LedgerView, VpnNumber};
 use server_requestor::Reconciler;
 use std::rc::Rc;
 
@@ -58,6 +58,12 @@ impl World {
                 }
             };
             self.counts.queries.right += u64::from(judged.is_ok());
+            if judged.is_err() {
+                let reports = answers.iter().flat_map(|answer| &answer.records).map(F::report);
+                for report in reports.filter(|report| report.lease == *lease) {
+                    trace!(self, "the requestor got {report:?}");
+                }
+            }
             self.conclude(judged);
         }
     }
@@ -98,11 +104,38 @@ impl World {
             sources().filter(|source| source.lease == report.lease && node.knows(source.proof));
         let newest = own.map(|source| source.at).max();
         let since = newest.or(sources().map(|source| source.at).min()).unwrap_or(self.now);
-        let excuse = truth.was_clock_wrong(report.server, since).then_some(Excuse::AgeByWrongClock);
+        // A merge dates a lease after that of the client which the other side had at the address.
+        let follows_rival = |rival: &Transaction| {
+            rival.client != report.client && (reported - rival.at).abs() <= TOLERANCE_MILLIS
+        };
+        let excuse =
+            if self.oracle.falsely_asserted && truth.around(report.lease).any(follows_rival) {
+                Some(Excuse::FalsePartnerDown)
+            } else {
+                truth.was_clock_wrong(report.server, since).then_some(Excuse::AgeByWrongClock)
+            };
         let ages =
             Vec::from_iter(sources().take(3).map(|source| (self.now - source.at, source.proof)));
-        let clocks = (&node.table.globals().wall_clock, node.knowledge(self.now).now);
-        Err((format!("an age is wrong: {report:?}\n  true ages {ages:?}\n  {clocks:?}"), excuse))
+        let stored = self.describe_lease(report.server, report.lease);
+        Err((format!("an age is wrong: {report:?}\n  true ages {ages:?}\n  {stored}"), excuse))
+    }
+
+    /// Returns the data from which a server answers a query for this lease.
+    fn describe_lease(&self, server: usize, lease: Leased) -> String {
+        let node = &self.nodes[server];
+        let view = node.journal.view(&node.table);
+        let view = view.for_queries();
+        let times = |own: &Binding| (own.state, own.cltt, own.until, view.journal_offsets(own));
+        let stored = match lease.ipv6() {
+            Some(prefix) => {
+                Vec::from_iter(view.bindings_around(VpnNumber::GLOBAL, prefix.address).map(times))
+            }
+            None => Vec::from_iter(lease.binding(view).map(times)),
+        };
+        let knowledge = node.knowledge(self.now);
+        let gaps = knowledge.gaps(view.globals(), lease.ipv6().is_some());
+        let clocks = (&view.globals().wall_clock, knowledge, gaps);
+        format!("member {server} has {stored:?}, in a pool: {}, {clocks:?}", lease.is_in_pool(view))
     }
 
     /// Ordinary failover must not cost answers. Only a lossy recovery lets a server that serves
@@ -135,30 +168,33 @@ impl World {
         if truth.is_serving(node, self.now) && !is_lost {
             return Ok(());
         }
-        let mut known = truth.of(lease).filter(|known| node.knows(known.proof));
+        let mut known = truth.around(lease).filter(|known| node.knows(known.proof));
         let excuse = match recovered_at.filter(|_| is_lost) {
             // The address has had another client since the recovery, whose lease has ended.
             // Or an operator has reset it since.
             Some(at) => {
-                let is_reset = |binding: &Binding| binding.state == BindingState::Reset;
-                let has_ended = known.any(|known| known.at >= at)
-                    || lease.binding(&node.table).is_some_and(is_reset);
+                let is_reset = |known: &Transaction| {
+                    let binding = known.lease.binding(&node.table);
+                    binding.is_some_and(|binding| binding.state == BindingState::Reset)
+                };
+                let has_ended =
+                    known.any(|known| known.at >= at) || truth.around(lease).any(is_reset);
                 has_ended.then_some(Excuse::LostInRecovery)
             }
             // The release in its own journal is the last that it has heard of the address.
-            None => known
-                .max_by_key(|known| (known.at, !known.is_grant))
-                .filter(|last| {
-                    !last.is_grant
-                        && matches!(last.proof, Proof::Record { member, .. } if member == server)
-                })
-                .map(|_| Excuse::ServerNotAsked),
+            None => {
+                let is_own_release = |end: &&Transaction| {
+                    !end.is_grant
+                        && matches!(end.proof, Proof::Record { member, .. } if member == server)
+                };
+                let is_last = |end: &Transaction| {
+                    truth.of(end.lease).all(|other| other.at <= end.at || !node.knows(other.proof))
+                };
+                known.filter(is_own_release).any(is_last).then_some(Excuse::ServerNotAsked)
+            }
         };
-        let view = node.journal.view(&node.table);
-        let times = lease.binding(view.for_queries()).map(|known| (known.state, known.cltt));
-        let gaps = node.knowledge(self.now).gaps(view.globals(), lease.ipv6().is_some());
         let why = format!("member {server} denies {lease} in mode {mode}: {promise:?}");
-        Err((format!("{why}\n  {times:?}, {gaps:?}"), excuse))
+        Err((format!("{why}\n  {}", self.describe_lease(server, lease)), excuse))
     }
 
     /// Judges the reconciled record of a lease whose promise runs.
@@ -216,7 +252,8 @@ impl World {
             let was_wrong = compared.any(|server| truth.was_clock_wrong(server, since));
             was_wrong.then_some(Excuse::OrderByWrongClock)
         };
-        Err((format!("{why}, which {knowing:?} know"), excuse))
+        let stored = knowing.iter().map(|server| self.describe_lease(*server, lease));
+        Err((format!("{why}\n  {}", Vec::from_iter(stored).join("\n  ")), excuse))
     }
 
     /// True if a member has this promise, and the configuration that permits queries for it.
@@ -243,13 +280,8 @@ impl World {
     /// True if the merge of this lease was a conflict, or if another client was granted it or one
     /// that overlaps it.
     fn is_disputed(&self, truth: &Truth, lease: Leased, promise: &Promise) -> bool {
-        let rivals = self.leases_in_use(truth, lease.ipv6().is_some());
-        let mut grants = rivals
-            .into_iter()
-            .filter(|rival| rival.overlaps(lease))
-            .flat_map(|rival| truth.of(rival));
         truth.had_conflict(lease)
-            || grants.any(|grant| grant.client != last(promise.client.octets()))
+            || truth.around(lease).any(|grant| grant.client != last(promise.client.octets()))
     }
 
     /// Judges the reconciled record of a lease that no client has. It may be active until it expires,
@@ -271,18 +303,21 @@ impl World {
         let grants = truth.grants(winner.lease, winner.client);
         let known = grants.filter(|grant| self.nodes[winner.server].knows(grant.proof));
         let granted_at = known.map(|grant| grant.at).max().unwrap_or(0);
+        // A reset or the expiry may have overtaken the release. Both keep the time of the last grant.
+        let state = end.lease.binding(&self.nodes[server].table).map(|binding| binding.state);
+        let last_grant = truth.of(end.lease).find(|known| known.is_grant).map(|grant| grant.at);
+        let is_overtaken = matches!(state, Some(BindingState::Reset | BindingState::Expired));
+        let ended_at = last_grant.filter(|_| is_overtaken).unwrap_or(end.at);
         let excuse = if !has_end_times {
             Some(Excuse::ReleaseHasNoTime)
-        } else if end.at - granted_at <= TOLERANCE_MILLIS {
+        } else if ended_at - granted_at <= TOLERANCE_MILLIS {
             Some(Excuse::TooClose)
         } else {
             let was_wrong = |me: &usize| truth.was_clock_wrong(*me, granted_at);
             [server, winner.server].iter().any(was_wrong).then_some(Excuse::OrderByWrongClock)
         };
-        Err((
-            format!("the reconciled answer is {winner:?}, but member {server} has {end:?}"),
-            excuse,
-        ))
+        let why = format!("the reconciled answer is {winner:?}, but member {server} has {end:?}");
+        Err((format!("{why}\n  {}", self.describe_lease(server, end.lease)), excuse))
     }
 
     /// True if a server must report this release or decline.

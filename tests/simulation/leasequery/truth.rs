@@ -194,6 +194,11 @@ impl Truth {
         self.transactions.iter().rev().filter(move |transaction| transaction.lease == lease)
     }
 
+    /// Returns the transactions of this lease, and of prefixes that overlap it.
+    pub(super) fn around(&self, lease: Leased) -> impl Iterator<Item = &Transaction> {
+        self.transactions.iter().rev().filter(move |transaction| transaction.lease.overlaps(lease))
+    }
+
     /// Returns the transactions that a record of this lease may describe. A DHCPv6 record has the
     /// newest time and relay data of all leases of its client.
     pub(super) fn of_client(

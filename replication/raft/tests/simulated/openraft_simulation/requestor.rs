@@ -250,8 +250,9 @@ impl World {
         if is_right(&replies.reconciled) {
             return self.oracle.count(|counts| counts.queries.right += 1);
         }
-        let is_known = servers.iter().any(|server| has_disk_of(server, promise))
-            || replies.by_server.iter().flatten().any(is_right);
+        let is_known =
+            servers.iter().any(|server| has_disk_of(server, promise) && is_whole(server))
+                || replies.by_server.iter().flatten().any(is_right);
         let is_lost = self.oracle.lossy_recovery_at() >= Some(promise.acked_at)
             || servers.iter().any(|server| server.id == promise.promised_by);
         let excuse = if self.oracle.is_disputed(promise.lease) {
@@ -305,6 +306,11 @@ impl World {
 fn has_disk_of(server: &Machine, promise: &Promise) -> bool {
     server.id == promise.promised_by
         && server.start / STARTS_PER_DISK == promise.start / STARTS_PER_DISK
+}
+
+/// False while a server discards its data, because it has learned of a rollback or a clone.
+fn is_whole(server: &Machine) -> bool {
+    server.member.with_view(|view| server.member.incomplete(view.globals()).is_none())
 }
 
 /// True if a report may have the time of this transaction. A DHCPv6 reply has one time for all
