@@ -128,8 +128,12 @@ mod tests {
     #[test]
     fn a_jump_of_the_lease_clock_does_not_age_a_journal_record() {
         // The record is 5 s old. Since then, entries have moved the lease clock forward by 20 s.
-        let offsets =
-            JournalOffsets { wall_millis: 20_000, running_millis: 0, logged_until: Timestamp(0) };
+        let offsets = JournalOffsets {
+            wall_millis: 20_000,
+            running_millis: 0,
+            running_until: RunningTime(u64::MAX),
+            logged_until: Timestamp(0),
+        };
         let (clock, recorded) = (WallClock::default(), Timestamp::from_seconds(100));
         let times = BindingTimes { clock: &clock, journaled: Some((recorded, offsets)) };
         let now = Present {
