@@ -362,7 +362,11 @@ impl LedgerView for Table {
     }
 
     fn free_count(&self, owner: MemberId, range: KeyRange) -> u64 {
-        self.owned(owner, range).map(|part| part.size() - self.pages.taken_count(part)).sum()
+        self.owned(owner, range).map(|part| self.unassigned_count(part)).sum()
+    }
+
+    fn unassigned_count(&self, range: KeyRange) -> u64 {
+        range.size() - self.pages.taken_count(range)
     }
 
     fn due(&self, limit: usize) -> Vec<LeaseKey> {

@@ -81,7 +81,7 @@ pub use leases::reuse::{
     authority_end, authority_over, may_grant, moves_are_suspended, settled_everywhere,
     unsettled_servers,
 };
-pub use leases::waits::{Wait, WaitKind, cluster_waits, ipv6_wait, wait_of};
+pub use leases::waits::{Wait, WaitKind, cluster_waits, ipv6_wait, wait_of, wait_of_unassigned};
 pub use log::batch::{Batch, Proposal};
 pub use log::checksum::Checksum;
 pub use log::command::{Bind, Command, ImportedLease, Outcome, Refusal};

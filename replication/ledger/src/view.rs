@@ -103,6 +103,12 @@ pub trait LedgerView {
     /// The number of addresses of `range` that `owner` may give to new clients.
     fn free_count(&self, owner: MemberId, range: KeyRange) -> u64;
 
+    /// The number of addresses of `range` that no client has, regardless of their owner.
+    fn unassigned_count(&self, range: KeyRange) -> u64 {
+        let assigned = self.bindings_in(range).filter(|binding| !self.is_free(binding.address));
+        range.size() - assigned.count() as u64
+    }
+
     /// Promises and quarantines that are over by the log's time and still without a committed end,
     /// at most `limit`.
     fn due(&self, limit: usize) -> Vec<LeaseKey>;

@@ -173,6 +173,10 @@ impl<V: LedgerView> LedgerView for MemberView<'_, V> {
         ask!(self, free_count(owner, range))
     }
 
+    fn unassigned_count(&self, range: KeyRange) -> u64 {
+        ask!(self, unassigned_count(range))
+    }
+
     fn due(&self, limit: usize) -> Vec<LeaseKey> {
         self.applied.due(limit)
     }

@@ -44,22 +44,26 @@ pub fn ipv6_wait(globals: &Globals) -> Option<Wait> {
 /// The wait that keeps this address from new clients, or even from its own.
 pub fn wait_of(view: &impl LedgerView, address: LeaseKey) -> Option<Wait> {
     let globals = view.globals();
+    let binding = view.binding(address).filter(|binding| binding.state != BindingState::Free);
+    let Some(binding) = binding else { return wait_of_unassigned(view, address) };
     let unseen = unseen(globals, globals.spaces.is_ipv6(address.vpn));
-    let for_all = |index| unseen.or_else(|| lost_servers(globals, index).next());
+    let (until, runs) = (binding.until, binding.until > globals.log_time.at);
+    match binding.state {
+        BindingState::Active if promised_in_this_epoch(globals, binding) => None,
+        BindingState::Active => unseen.filter(|_| renews_only_its_own(globals, address.vpn)),
+        BindingState::Declined if runs => Some(Wait { kind: WaitKind::Quarantine, until }),
+        _ if runs => Some(Wait { kind: WaitKind::EndedLease, until }),
+        _ => unseen.or_else(|| lost_servers(globals, binding.end_index).next()),
+    }
+}
+
+/// The wait that applies to this address if no client has it. It follows from the address's owner.
+pub fn wait_of_unassigned(view: &impl LedgerView, address: LeaseKey) -> Option<Wait> {
+    let globals = view.globals();
+    let unseen = unseen(globals, globals.spaces.is_ipv6(address.vpn));
     let for_owner = |owner, index| {
         lost_servers(globals, index).find(|wait| wait.kind == WaitKind::LostServer(owner))
     };
-    let binding = view.binding(address).filter(|binding| binding.state != BindingState::Free);
-    if let Some(binding) = binding {
-        let (until, runs) = (binding.until, binding.until > globals.log_time.at);
-        return match binding.state {
-            BindingState::Active if promised_in_this_epoch(globals, binding) => None,
-            BindingState::Active => unseen.filter(|_| renews_only_its_own(globals, address.vpn)),
-            BindingState::Declined if runs => Some(Wait { kind: WaitKind::Quarantine, until }),
-            _ if runs => Some(Wait { kind: WaitKind::EndedLease, until }),
-            _ => for_all(binding.end_index),
-        };
-    }
     match globals.ownership.of(address)? {
         Ownership::Owned(owner) if globals.members.get(&owner)?.serves() => None,
         Ownership::Owned(owner) => unseen.or_else(|| for_owner(owner, u64::MAX)),
@@ -67,9 +71,9 @@ pub fn wait_of(view: &impl LedgerView, address: LeaseKey) -> Option<Wait> {
             let moves = was_usable(globals, ownership) && !moves_are_suspended(globals);
             unseen.filter(|_| !moves).or_else(|| for_owner(owner, index))
         }
-        Ownership::Disowned { last: None, index } => {
-            for_all(index).or_else(|| overlapped(view, address))
-        }
+        Ownership::Disowned { last: None, index } => unseen
+            .or_else(|| lost_servers(globals, index).next())
+            .or_else(|| overlapped(view, address)),
         Ownership::Reserved => None,
     }
 }

@@ -125,6 +125,7 @@ fn compare(table: &impl LedgerView, model: &ReferenceTable, random: &mut Draws) 
     for owner in [MemberId(2), MemberId(3)] {
         assert_eq!(table.next_free(owner, range), model.next_free(owner, range));
         assert_eq!(table.free_count(owner, range), model.free_count(owner, range));
+        assert_eq!(table.unassigned_count(range), model.unassigned_count(range));
     }
     assert_eq!(sorted(table.due(usize::MAX)), sorted(model.due(usize::MAX)));
     assert_eq!(table.ended(usize::MAX), model.ended(usize::MAX));

@@ -249,6 +249,14 @@ impl<V: LedgerView> LedgerView for JournalView<'_, V> {
         self.owned(owner, range).map(|part| self.applied.free_count(owner, part)).sum()
     }
 
+    fn unassigned_count(&self, range: KeyRange) -> u64 {
+        let journaled = self.journaled_from(range.first_address()).map(|binding| binding.address);
+        let assigned = journaled
+            .take_while(|address| range.contains(*address))
+            .filter(|address| self.applied.is_free(*address) && !self.is_free(*address));
+        self.applied.unassigned_count(range) - assigned.count() as u64
+    }
+
     fn due(&self, limit: usize) -> Vec<LeaseKey> {
         self.applied.due(limit)
     }
