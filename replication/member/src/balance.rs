@@ -197,6 +197,24 @@ pub fn plan_last_addresses(
     commands
 }
 
+/// For a server that is stopping: disowns its last free address of each pool in which none of the
+/// `heirs` has one. [`plan_disowns`] shares only two or more.
+// [AV-Q5] The address would be held for as long as this server is stopped.
+pub fn plan_stop_transfers(
+    view: &impl LedgerView,
+    me: MemberId,
+    heirs: &[MemberId],
+    held_in: impl Fn(KeyRange) -> Vec<LeaseKey>,
+) -> Vec<Command> {
+    let sharing = view.globals().sharing();
+    let Some(heir) = heirs.iter().find(|heir| sharing.contains(heir)) else { return Vec::new() };
+    let is_unshared = |pool: &KeyRange| {
+        view.free_count(me, *pool) == 1 && heirs.iter().all(|id| view.free_count(*id, *pool) == 0)
+    };
+    let pools = Layout::of(view).pools().filter(is_unshared).take(limits::MOVES_MAX);
+    plan_last_addresses(view, me, pools.map(|pool| (*heir, pool.first_address())), held_in)
+}
+
 /// True if a server should not disown addresses of this pool now.
 fn must_wait(globals: &Globals, pool: KeyRange) -> bool {
     // Keys may wait for weeks (AV-S3, AV-S8). The rest of their pool is balanced meanwhile.
@@ -318,7 +336,7 @@ fn without(range: KeyRange, held: &[LeaseKey]) -> Vec<KeyRange> {
 
 /// For the leader: the bucket map that the servers in contact should have, if it differs from the
 /// present one [AV-Q7]. A server without own addresses cannot serve new clients, so it gets no
-/// buckets while others have addresses. Nor does a `deaf` one, while others have client links.
+/// buckets while others have addresses. Nor does a `deaf` one, unless all are.
 pub fn plan_buckets(globals: &Globals, deaf: &[MemberId]) -> Option<Command> {
     let mut sharing = globals.sharing();
     if sharing.iter().any(|id| !deaf.contains(id)) {

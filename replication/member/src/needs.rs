@@ -8,9 +8,11 @@ use std::collections::BTreeMap;
 /// The needs of a server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Needs {
-    /// It has lost all of its client links or is stopping, so others should answer its clients.
+    /// It cannot serve some clients or is stopping, so others should answer its clients.
     pub is_deaf: bool,
-    /// It will leave the quorum in a moment. This implies `is_deaf`.
+    /// It is stopping. This implies `is_deaf`.
+    pub is_leaving: bool,
+    /// It will leave the quorum in a moment. This implies `is_leaving`.
     pub is_exiting: bool,
     /// The first addresses of the pools in which it has found nothing for a client, ascending.
     pub starved: Vec<LeaseKey>,
@@ -52,6 +54,7 @@ impl OwnNeeds {
             .filter(|(_, at)| now.millis_since(**at) < limits::STARVED_MILLIS);
         Needs {
             is_deaf: self.needs_stand_in(),
+            is_leaving: self.is_leaving || self.is_exiting,
             is_exiting: self.is_exiting,
             starved: recent.map(|(pool, _)| *pool).collect(),
         }

@@ -53,6 +53,11 @@ impl Report {
         self.needs.as_ref().is_some_and(|needs| needs.is_deaf)
     }
 
+    /// True if the member is stopping.
+    pub fn is_leaving(&self) -> bool {
+        self.needs.as_ref().is_some_and(|needs| needs.is_leaving)
+    }
+
     /// Returns this report with all clock readings set to zero.
     fn without_times(&self) -> Report {
         let run_only = |time: SendTime| SendTime { at: BootTime(0), ..time };
@@ -292,15 +297,24 @@ impl Peers {
     /// Members that serve clients, by reports of the last 400 ms. This only decides who answers a
     /// client, so it need not be as certain as a committed loss.
     pub fn serving(&self, now: BootTime) -> impl Iterator<Item = MemberId> {
+        self.in_service(now).filter(|(_, report)| !report.is_deaf()).map(|(member, _)| member)
+    }
+
+    /// Servers that can take over from one that stops. Unlike [`Peers::serving`], this includes
+    /// those that can serve only some clients.
+    pub fn staying(&self, now: BootTime) -> impl Iterator<Item = MemberId> {
+        self.in_service(now).filter(|(_, report)| !report.is_leaving()).map(|(member, _)| member)
+    }
+
+    fn in_service(&self, now: BootTime) -> impl Iterator<Item = (MemberId, &Report)> {
         let serves = move |(_, state): &(MemberId, &PeerState)| {
             now.millis_since(state.received_at) < limits::UNHEARD_AFTER_MILLIS
                 && state.report.mode.serves()
-                && !state.report.is_deaf()
         };
-        self.iter().filter(serves).map(|(member, _)| member)
+        self.iter().filter(serves).map(|(member, state)| (member, &state.report))
     }
 
-    /// Members that have lost all of their client links.
+    /// Members that ask the others to answer their clients.
     pub(crate) fn deaf(&self) -> impl Iterator<Item = MemberId> {
         self.iter().filter(|(_, state)| state.report.is_deaf()).map(|(member, _)| member)
     }

@@ -208,6 +208,12 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         published.member.peers().serving(self.context.clocks.boot()).collect()
     }
 
+    /// The other servers that can take over if this one stops.
+    fn staying(&self) -> Vec<MemberId> {
+        let published = self.context.publication.load();
+        published.member.peers().staying(self.context.clocks.boot()).collect()
+    }
+
     /// True while this server of a pair looks for signs of its partner [AV-I7].
     pub fn is_unconfirmed(&self) -> bool {
         self.context.publication.load().standing.is_unconfirmed

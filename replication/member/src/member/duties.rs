@@ -3,7 +3,7 @@
 use super::Member;
 use crate::authority::{BootTime, StoredAuthority, VotingPosition};
 use crate::authority_terms;
-use crate::balance::{plan_disowns, plan_last_addresses};
+use crate::balance::{plan_disowns, plan_last_addresses, plan_stop_transfers};
 use crate::distance::transfer_millis;
 use crate::drain::plan_cancelled;
 use crate::event::{Action, LogEvent};
@@ -13,7 +13,7 @@ use crate::lease_clock::StoredClock;
 use crate::limits;
 use crate::mode::Mode;
 use crate::phase::Phase;
-use replication_ledger::{Globals, LedgerView, MemberId, Role, merged_sequence};
+use replication_ledger::{Command, Globals, LedgerView, MemberId, Role, merged_sequence};
 use std::collections::BTreeSet;
 
 impl Member {
@@ -101,14 +101,23 @@ impl Member {
             };
             if self.mode(facts, globals) == Mode::Quorum && self.role == Role::Server {
                 commands.extend(plan_disowns(ledger, self.me, facts.offered));
-                let starved = self.peers.starved(now);
-                let starved = starved.filter(|(_, pool)| !self.needs.expects_client(*pool, now));
-                commands.extend(plan_last_addresses(ledger, self.me, starved, facts.offered));
+                commands.extend(self.plan_last_addresses(facts, ledger));
             }
         }
         if writes_time || !commands.is_empty() {
             self.duty = Some(self.propose(commands, actions));
         }
+    }
+
+    fn plan_last_addresses(&self, facts: &Facts<'_>, ledger: &impl LedgerView) -> Vec<Command> {
+        let now = facts.boot;
+        if self.needs.is_leaving {
+            let heirs = Vec::from_iter(self.peers.staying(now));
+            return plan_stop_transfers(ledger, self.me, &heirs, facts.offered);
+        }
+        let starved = self.peers.starved(now);
+        let starved = starved.filter(|(_, pool)| !self.needs.expects_client(*pool, now));
+        plan_last_addresses(ledger, self.me, starved, facts.offered)
     }
 
     pub(super) fn watch_drains(

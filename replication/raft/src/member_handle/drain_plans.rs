@@ -9,7 +9,9 @@ use crate::consensus::state_machine::StateMachineStore;
 use crate::error::ReplicationError;
 use crate::peers::leader_request::LeaderRequest;
 use openraft::AsyncRuntime;
-use replication_ledger::{Command, DrainPlan, Layout, LedgerView, MemberId};
+use replication_ledger::{
+    Command, DrainPlan, KeyRange, Layout, LedgerView, MemberId, Ownership, wait_of_unassigned,
+};
 use replication_member::Mode;
 use std::time::Duration;
 
@@ -81,7 +83,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
 
     /// Returns a drained server that can take over, if this one is the last that is not drained.
     fn drained_stand_in(&self) -> Option<MemberId> {
-        let (me, serving) = (self.member_id(), self.serving());
+        let (me, serving) = (self.member_id(), self.staying());
         let view = self.view();
         let globals = view.globals();
         let is_last = !globals.draining.contains(&me)
@@ -109,7 +111,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         let is_there = || {
             let published = self.context.published();
             let state = published.member.peers().in_contact(heir, self.context.clocks.boot());
-            state.filter(|it| !it.report.is_deaf()).map(|it| it.report.applied_index)
+            state.filter(|it| !it.report.is_leaving()).map(|it| it.report.applied_index)
         };
         let mut shared_at = None;
         while let Some(applied) = is_there() {
@@ -134,9 +136,34 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
     /// right after an undrain, a join or the addition of a pool. The caller sets a deadline.
     pub async fn wait_until_pools_are_shared(&self) {
         let is_done = || {
-            let (mut heirs, view) = (self.serving(), self.view());
+            let (mut heirs, view) = (self.staying(), self.view());
             heirs.retain(|id| !view.globals().draining.contains(id));
             heirs.is_empty() || self.shares_pools(&*view, &heirs)
+        };
+        while self.mode().commits() && !is_done() {
+            RT::sleep(PAUSE).await;
+        }
+    }
+
+    /// After [`MemberHandle::hand_over_clients`], waits until the other servers have the last free
+    /// address of each pool. The caller sets a deadline.
+    pub async fn wait_until_last_addresses_have_moved(&self) {
+        let me = self.member_id();
+        let is_done = || {
+            let (mut heirs, view) = (self.staying(), self.view());
+            let globals = view.globals();
+            heirs.retain(|id| !globals.draining.contains(id));
+            let is_leaving = |(part, ownership): (KeyRange, Ownership)| {
+                part.size() == 1
+                    && matches!(ownership, Ownership::Disowned { last, .. } if last == Some(me))
+                    && wait_of_unassigned(&*view, part.first_address()).is_none()
+            };
+            let has_moved = |pool| {
+                heirs.iter().any(|id| view.free_count(*id, pool) > 0)
+                    || view.free_count(me, pool) != 1
+                        && !globals.ownership.within(pool).any(is_leaving)
+            };
+            heirs.is_empty() || Layout::of(&*view).pools().all(has_moved)
         };
         while self.mode().commits() && !is_done() {
             RT::sleep(PAUSE).await;

@@ -22,7 +22,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         self.observe(Observation::Leaving);
         let me = self.member_id();
         while self.mode().commits() {
-            let serving = self.serving();
+            let serving = self.staying();
             let (has_heir, has_buckets) = {
                 let view = self.view();
                 let globals = view.globals();
@@ -46,7 +46,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
     pub async fn announce_exit(&self) {
         let (published, me) = (self.context.published(), self.member_id());
         let stays = |id| id != me && self.context.is_in_contact(id);
-        if !self.serving().is_empty() && !published.raft.is_quorum(stays) {
+        if !self.staying().is_empty() && !published.raft.is_quorum(stays) {
             self.observe(Observation::Exiting);
             RT::sleep(REPORT_INTERVAL + LAST_COMMITS).await;
         }

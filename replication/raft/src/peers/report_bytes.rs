@@ -10,8 +10,10 @@ use replication_member::{Mode, Needs, Report, limits::STARVED_POOLS_MAX};
 /// Format 6 numbers the rules of `apply` apart from the version. They have only this number.
 const APPLY_VERSION: u8 = 1;
 
-/// A value of the flag `is_deaf`. Release 0.2.0 reads it as true.
+/// Values of the flag `is_deaf`. Earlier releases read those that they do not know as true.
+const LEAVING: u8 = 1;
 const EXITING: u8 = 2;
+const IMPAIRED: u8 = 3;
 
 /// The most bytes of the number of a release.
 const RELEASE_LEN_MAX: usize = 32;
@@ -46,7 +48,12 @@ pub(crate) fn encode_answer(report: &Report, release: Option<&str>) -> Bytes {
             writer.text(release.unwrap_or_default());
         }
         if let Some(needs) = &report.needs {
-            writer.u8(if needs.is_exiting { EXITING } else { needs.is_deaf.into() });
+            writer.u8(match needs {
+                Needs { is_exiting: true, .. } => EXITING,
+                Needs { is_leaving: true, .. } => LEAVING,
+                Needs { is_deaf: true, .. } => IMPAIRED,
+                _ => 0,
+            });
             writer.list(needs.starved.iter(), |writer, pool| {
                 writer.u64(pool.to_bits());
             });
@@ -74,7 +81,12 @@ fn read_needs(reader: &mut Reader) -> Result<Needs, Malformed> {
     let flag = reader.u8()?;
     let starved = reader.list(|reader| reader.u64().map(LeaseKey::from_bits))?;
     match starved.len() <= STARVED_POOLS_MAX {
-        true => Ok(Needs { is_deaf: flag != 0, is_exiting: flag == EXITING, starved }),
+        true => Ok(Needs {
+            is_deaf: flag != 0,
+            is_leaving: flag == LEAVING || flag == EXITING,
+            is_exiting: flag == EXITING,
+            starved,
+        }),
         false => Err(reader.malformed()),
     }
 }
@@ -135,8 +147,12 @@ mod tests {
                 reached: vec![MemberId(2), MemberId(3)],
                 needs: None,
             };
-            let needs =
-                Some(Needs { is_deaf: true, is_exiting: true, starved: vec![LeaseKey::LAST] });
+            let needs = Some(Needs {
+                is_deaf: true,
+                is_leaving: true,
+                is_exiting: true,
+                starved: vec![LeaseKey::LAST],
+            });
             let needy = Report { needs, ..report.clone() };
             assert_eq!(decode_answer(encode_report(&needy)), Ok((needy, None)));
             let bytes = encode_report(&report);
