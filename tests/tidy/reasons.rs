@@ -94,6 +94,17 @@ fn constants_of(program: &Program, file: &str, beginning: &str) -> Result<BTreeS
     Ok(values)
 }
 
+/// Describes a variant of `Impact` for operators.
+fn in_status(impact: &str) -> &'static str {
+    match impact {
+        "Failure" => "yes",
+        "FailureIfRepeated" => "if repeated",
+        "FailureInSearch" => "for a reserved address",
+        "ServerState" => "as the server's state",
+        _ => "no",
+    }
+}
+
 fn reasons_page(program: &Program) -> Result<GeneratedPage> {
     let mut reasons = BTreeSet::new();
     for (file, name) in ENUMS {
@@ -104,9 +115,16 @@ fn reasons_page(program: &Program) -> Result<GeneratedPage> {
     }
     reasons.retain(|label| !OF_MEMBERS.contains(&&label[..]));
     let mut rows = Vec::new();
-    for row in tokens_of(program, TABLE)?.windows(5) {
-        let [before, Token::Text(label), Token::Sign(','), Token::Text(text), Token::Sign(';')] =
-            row
+    for row in tokens_of(program, TABLE)?.windows(7) {
+        let [
+            before,
+            Token::Text(label),
+            Token::Sign(':'),
+            Token::Name(impact),
+            Token::Sign(','),
+            Token::Text(text),
+            Token::Sign(';'),
+        ] = row
         else {
             continue;
         };
@@ -114,9 +132,9 @@ fn reasons_page(program: &Program) -> Result<GeneratedPage> {
         if has_variant {
             ensure!(reasons.insert(label.clone()), "two reasons have the label {label}");
         }
-        rows.push((label.clone(), text.clone()));
+        rows.push((label.clone(), in_status(impact), text.clone()));
     }
-    let explained: BTreeSet<String> = rows.iter().map(|(label, _)| label.clone()).collect();
+    let explained: BTreeSet<String> = rows.iter().map(|(label, ..)| label.clone()).collect();
     let silent: Vec<&String> = reasons.difference(&explained).collect();
     ensure!(silent.is_empty(), "{TABLE} has no text for {silent:?}");
     let gone: Vec<&String> = explained.difference(&reasons).collect();
@@ -125,11 +143,13 @@ fn reasons_page(program: &Program) -> Result<GeneratedPage> {
     let mut page = String::from(
         "This page lists the reasons why a server may drop or reject a DHCP request. [`leasehold \
          why`](../operate/why.md) shows which reasons affected a given client. The metric \
-         `leasehold_dhcp_drops_total` counts unanswered requests by reason.\n\n\
-         | reason | meaning and suggested action |\n| --- | --- |\n",
+         `leasehold_dhcp_drops_total` counts unanswered requests by reason. The second column \
+         says whether `leasehold status` reports clients that are refused for the reason. It does \
+         not report a limit that you have configured.\n\n\
+         | reason | in `status` | meaning and suggested action |\n| --- | --- | --- |\n",
     );
-    for (label, text) in &rows {
-        page += &format!("| `{label}` | {text} |\n");
+    for (label, in_status, text) in &rows {
+        page += &format!("| `{label}` | {in_status} | {text} |\n");
     }
     Ok(GeneratedPage::new("reference/reasons", "Reasons", &page))
 }
@@ -142,7 +162,7 @@ fn every_reason_has_a_text_for_the_operator_and_the_page_is_current() -> Result<
 #[test]
 fn unexplained_unused_and_repeated_reasons_are_rejected() -> Result<()> {
     let page = |source: &str| reasons_page(&program_with(TABLE, source));
-    let text = "\"new\", \"A text\";";
+    let text = "\"new\": Routine, \"A text\";";
     assert_rejected(page("SilentReason::New => \"new\""), "no text for [\"new\"]");
     assert_rejected(page(text), "there is no reason [\"new\"]");
     assert_rejected(page(&format!("A => {text} B => {text}")), "two reasons have the label new");

@@ -34,6 +34,7 @@ mod records;
 mod revocation;
 mod sightings;
 mod subscriber_line;
+pub mod supply;
 mod takeover;
 mod v4;
 pub mod v6;
@@ -69,7 +70,7 @@ pub use v4::reply::lease_ack::{HeldAck, HeldAcks, LeaseAck};
 pub use v4::reply::{ReplyPlan, encode_reply};
 pub use v4::signs::sign_in;
 pub use v4::subnet_selection::{Link, address_of_link, message_rates};
-pub use why::drop_reason::{DropReason, advice, drop_labels, drop_labels6};
+pub use why::drop_reason::{DropReason, Impact, advice, drop_labels, drop_labels6, impact};
 pub use why::recent::{
     ClientFacts, ClientMessage, ClientSearch, Exchange, Family, IdentifierKind, KeptIdentifier,
     RecentClient, RecentClients, V4, V6,

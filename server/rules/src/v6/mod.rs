@@ -36,6 +36,7 @@ mod tests;
 
 pub use crate::why::recent::Leases;
 pub use allocation::Infrastructure;
+pub(crate) use allocation::{Pool, pools_of};
 pub use answer::{Answer, HeldReplies, LeaseReply, PendingReply, answer};
 pub use link::message_rates;
 pub use messages::{Intent, Repeated, decide, repeat};

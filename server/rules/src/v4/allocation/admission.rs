@@ -20,9 +20,14 @@ pub(crate) fn serves(subnet: &Subnet, request: &Request<'_>) -> bool {
         // [H-57] The operator permits automatic addresses for BOOTP clients separately.
         (true, BootpService::Reserved) => request.has_reservation,
         (true, BootpService::Automatic) | (false, _) => {
-            !rules.known_only || request.inputs.is_known
+            serves_dhcp(subnet, request.inputs.is_known)
         }
     }
+}
+
+/// True if this subnet serves a DHCP client with or without a host reservation.
+pub(crate) fn serves_dhcp(subnet: &Subnet, is_known: bool) -> bool {
+    !subnet.clients.known_only || is_known
 }
 
 /// Checks that the client may have one more address.

@@ -4,6 +4,7 @@ use crate::allocation::free_search::{FreeSearch, is_available};
 use crate::allocation::offers::Offers;
 use crate::context::DecisionContext;
 use crate::records::recent;
+use crate::v4::allocation::pools::{Pool, permitted};
 use crate::v4::allocation::{admission, infrastructure};
 use crate::v4::identity;
 use crate::v4::parsed_message::RelayOptions;
@@ -198,25 +199,13 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         if self.context.globals().gives_away(self.context.me.id) {
             return None;
         }
-        let classes = self.request.inputs.classes;
-        for subnet in self.link.subnets().filter(|subnet| self.serves(subnet)) {
-            // Pools for the client's classes come first. The other pools are left for clients
-            // without such a pool.
-            for set_aside in [true, false] {
-                for pool in subnet.pool_ranges() {
-                    let rules = subnet.pool_rules_of(pool.first);
-                    let is_set_aside = rules.is_some_and(|rules| !rules.classes.is_empty());
-                    if is_set_aside != set_aside || !classes.may_use(rules) {
-                        continue;
-                    }
-                    let allocation = rules.map_or(subnet.allocation, |rules| rules.allocation);
-                    if let Some(address) = self.unheld(pool, allocation, offers) {
-                        return Some(Choice { address, subnet, reservation: None });
-                    }
-                    if self.free_search().waits_for(pool, offers) {
-                        return None;
-                    }
-                }
+        let subnets = self.link.subnets().filter(|subnet| self.serves(subnet));
+        for Pool { subnet, range, allocation } in permitted(subnets, self.request.inputs.classes) {
+            if let Some(address) = self.unheld(range, allocation, offers) {
+                return Some(Choice { address, subnet, reservation: None });
+            }
+            if self.free_search().waits_for(range, offers) {
+                return None;
             }
         }
         None

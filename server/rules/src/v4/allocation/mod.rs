@@ -6,5 +6,6 @@ pub(crate) mod allocator;
 pub(crate) mod infrastructure;
 pub(crate) mod left_address;
 pub(crate) mod no_address;
+pub(crate) mod pools;
 pub(crate) mod probe;
 pub(crate) mod transfer;

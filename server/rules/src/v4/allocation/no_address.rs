@@ -7,7 +7,7 @@ use crate::allocation::no_address::reason_in;
 use crate::allocation::offers::Offers;
 use crate::context::DecisionContext;
 use crate::limits::POOLS_EXPLAINED_MAX;
-use crate::v4::allocation::{admission, allocator};
+use crate::v4::allocation::{admission, allocator, pools};
 use crate::v4::request::Request;
 use crate::v4::subnet_selection::Link;
 use crate::why::drop_reason::DropReason;
@@ -51,15 +51,12 @@ fn reason_of_pools<'m, V: LedgerView>(
     if link.subnets().all(|subnet| subnet.pool_ranges().next().is_none()) {
         return DropReason::Refused(Refusal::NoPool);
     }
-    let served = link.subnets().filter(|s| admission::serves(s, request));
-    let pools = served.flat_map(|s| s.pool_ranges().map(move |pool| (s, pool)));
-    let mut pools = pools.peekable();
-    if pools.peek().is_none() {
+    let served = || link.subnets().filter(|subnet| admission::serves(subnet, request));
+    if served().all(|subnet| subnet.pools.is_empty()) {
         return DropReason::NotKnown;
     }
-    let classes = request.inputs.classes;
-    let usable = pools.filter(|(s, pool)| classes.may_use(s.pool_rules_of(pool.first)));
-    let usable: Vec<VpnRange> = usable.map(|(_, pool)| pool).take(POOLS_EXPLAINED_MAX).collect();
+    let usable = pools::permitted(served(), request.inputs.classes).map(|pool| pool.range);
+    let usable: Vec<VpnRange> = usable.take(POOLS_EXPLAINED_MAX).collect();
     reason_in(&usable, context, offers)
 }
 

@@ -9,5 +9,6 @@ mod transfer;
 mod window;
 
 pub use infrastructure::Infrastructure;
+pub(crate) use pools::{Pool, pools_of};
 pub(super) use pools::{place_of, pools_len};
 pub(super) use search::{Choice, Search};

@@ -1,21 +1,23 @@
 //! The address pools and prefix pools of a link, in one form.
 
+use crate::policy::classes::ClassSet;
 use crate::v6::link::Link;
+use crate::why::drop_reason::DropReason;
 use replication_ledger::{
-    AddressPool6, KeyRange, PoolRules6, Prefix6, PrefixPool, Range6, Spaces, Subnet6,
+    AddressPool6, KeyRange, PoolRules6, Prefix6, PrefixPool, Range6, Settings6, Spaces, Subnet6,
 };
 use server_wire::v6::IaType;
 
 /// A pool of either kind.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::v6) struct Pool<'a> {
+pub(crate) struct Pool<'a> {
     /// The subnet of the client's link that has the pool.
-    pub(super) subnet: &'a Subnet6,
-    pub(super) ranges: &'a [Range6],
+    pub(crate) subnet: &'a Subnet6,
+    pub(crate) ranges: &'a [Range6],
     /// The length of its leases: 128 for addresses.
     pub(super) length: u8,
-    pub(in crate::v6) rules: &'a PoolRules6,
-    prefix_pool: Option<&'a PrefixPool>,
+    pub(crate) rules: &'a PoolRules6,
+    pub(crate) prefix_pool: Option<&'a PrefixPool>,
 }
 
 impl<'a> Pool<'a> {
@@ -27,6 +29,19 @@ impl<'a> Pool<'a> {
     fn of_prefixes(subnet: &'a Subnet6, pool: &'a PrefixPool) -> Pool<'a> {
         let PrefixPool { ranges, length, rules, .. } = pool;
         Pool { subnet, ranges, length: *length, rules, prefix_pool: Some(pool) }
+    }
+
+    /// Checks that a client with these classes may use the pool. `is_known` tells whether the client
+    /// has a reservation.
+    pub(crate) fn admits(
+        self,
+        is_known: impl FnOnce() -> bool,
+        classes: &ClassSet,
+    ) -> Result<(), DropReason> {
+        if self.subnet.clients.known_only && !is_known() {
+            return Err(DropReason::NotKnown);
+        }
+        if classes.is_among(&self.rules.classes) { Ok(()) } else { Err(DropReason::NotForClass) }
     }
 
     /// Returns the ranges of its keys, each with the addresses that they stand for.
@@ -45,11 +60,20 @@ impl<'a> Pool<'a> {
 
 /// Returns the pools for this type of IA, in the order of the configuration.
 pub(super) fn pools(link: Link<'_>, ia_type: IaType) -> impl Iterator<Item = Pool<'_>> + Clone {
-    let subnets_if = |wanted| link.subnets().take_while(move |_| ia_type == wanted);
+    pools_of(link.settings, link.subnets(), ia_type)
+}
+
+/// Returns the same for the subnets of a link.
+pub(crate) fn pools_of<'a>(
+    settings: &'a Settings6,
+    subnets: impl Iterator<Item = &'a Subnet6> + Clone,
+    ia_type: IaType,
+) -> impl Iterator<Item = Pool<'a>> + Clone {
+    let subnets_if = |wanted| subnets.clone().take_while(move |_| ia_type == wanted);
     let addresses = subnets_if(IaType::Address)
         .flat_map(|subnet| subnet.pools.iter().map(move |pool| Pool::of_addresses(subnet, pool)));
     addresses.chain(subnets_if(IaType::Prefix).flat_map(move |subnet| {
-        link.settings.prefix_pools_of(subnet).map(move |pool| Pool::of_prefixes(subnet, pool))
+        settings.prefix_pools_of(subnet).map(move |pool| Pool::of_prefixes(subnet, pool))
     }))
 }
 

@@ -59,11 +59,7 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
     }
 
     pub(super) fn check_pool(&self, pool: Pool<'_>) -> Result<(), DropReason> {
-        if !self.request.is_served_by(pool.subnet) {
-            return Err(DropReason::NotKnown);
-        }
-        let may_use = self.request.classes.is_among(&pool.rules.classes);
-        if may_use { Ok(()) } else { Err(DropReason::NotForClass) }
+        pool.admits(|| self.request.is_known(), &self.request.classes)
     }
 
     /// Checks that this member may promise a configured lease to the IA now.

@@ -174,23 +174,43 @@ impl<F: Family> RecentClients<F> {
         }
     }
 
+    /// Visits the clients in one part of the table that have sent a message since this time.
+    pub fn visit(
+        &self,
+        part: usize,
+        since_millis: u64,
+        mut visit: impl FnMut(&ClientFacts<F>, &[Exchange<F>]),
+    ) {
+        let sets = self.slots.iter().skip(part * SETS_PER_PART).take(SETS_PER_PART);
+        let mut exchanges = Vec::new();
+        for slot in sets.flatten().flatten() {
+            if slot.used().any(|kept| u64::from_ne_bytes(kept.at_millis) >= since_millis) {
+                self.read_exchanges(slot, &mut exchanges);
+                visit(&slot.facts, &exchanges);
+            }
+        }
+    }
+
     fn shown(&self, slot: &Slot<F>) -> RecentClient<F> {
+        let mut exchanges = Vec::new();
+        self.read_exchanges(slot, &mut exchanges);
+        RecentClient { facts: slot.facts, exchanges }
+    }
+
+    fn read_exchanges(&self, slot: &Slot<F>, exchanges: &mut Vec<Exchange<F>>) {
         let label = |number| self.labels.text(number);
-        let mut exchanges: Vec<Exchange<F>> = slot
-            .used()
-            .map(|kept| Exchange {
-                at_millis: u64::from_ne_bytes(kept.at_millis),
-                count: kept.count,
-                message: label(kept.labels[0]),
-                relay: kept.relay,
-                address: kept.address,
-                reply: label(kept.labels[1]),
-                reason: label(kept.labels[2]),
-            })
-            .collect();
+        exchanges.clear();
+        exchanges.extend(slot.used().map(|kept| Exchange {
+            at_millis: u64::from_ne_bytes(kept.at_millis),
+            count: kept.count,
+            message: label(kept.labels[0]),
+            relay: kept.relay,
+            address: kept.address,
+            reply: label(kept.labels[1]),
+            reason: label(kept.labels[2]),
+        }));
         // The outcome of a promise comes later than other messages of the same time.
         exchanges.sort_by_key(|exchange| std::cmp::Reverse(exchange.at_millis));
-        RecentClient { facts: slot.facts, exchanges }
     }
 }
 
