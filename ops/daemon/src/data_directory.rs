@@ -24,6 +24,11 @@ const FORMAT: u64 = 1;
 pub const IDENTITY: &str = "identity";
 /// The folder that a file system has from the beginning.
 pub(crate) const LOST_AND_FOUND: &str = "lost+found";
+/// The file in the data directory with the secret of the token `local`.
+pub const AUTHORIZATION: &str = "authorization";
+/// The tokens that are valid at this member only.
+pub(crate) const TOKENS: &str = "tokens.toml";
+pub(crate) const REMOVED: &str = "tokens-removed";
 const LOCK: &str = "lock";
 /// A command that reads the file `lock` may hold its lock for a moment. So a member tries several
 /// times to get it.

@@ -10,6 +10,7 @@
 
 mod answers;
 pub mod bootstrap;
+mod bootstrap_state;
 pub mod config_source;
 pub mod data_directory;
 mod dhcp;
@@ -22,15 +23,19 @@ mod handover;
 mod history;
 pub mod http;
 mod inventory;
+mod last_backup;
 mod makers;
 mod measurements;
 pub mod metrics;
 pub mod process;
 mod questions;
+mod read_retry;
 mod redundancy;
 mod rejoin;
+mod reload;
 pub mod restore;
 mod running_member;
+pub mod runtime;
 pub mod secrets;
 pub mod serve;
 mod shared_records;

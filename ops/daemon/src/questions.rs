@@ -1,15 +1,14 @@
 //! The questions between the servers of a cluster that are not in the log.
 
-use crate::history::copy::HistoryQuestion;
-use crate::redundancy::report::Cursor;
-use crate::shared_records::exchange::RecordsRequest;
+use replication_ledger::{EventId, MemberId, Timestamp};
 use serde::{Deserialize, Serialize};
+use server_rules::coverage::PathCursor;
+use std::collections::BTreeMap;
 
 /// A question.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) enum ServerQuestion {
-    /// The question about what a client sent. The format is that of
-    /// [`crate::http::handlers::why::answer`].
+    /// The question about what a client sent. The handler of `/v1/why` defines the format.
     Why(Vec<u8>),
     /// A question about the history that a snapshot leaves out.
     History(HistoryQuestion),
@@ -19,7 +18,7 @@ pub(crate) enum ServerQuestion {
     ConsoleUrl,
     /// The text of tokens.toml. A witness answers this, too.
     TokenFile,
-    /// What keeps clients from an address at this server.
+    /// The findings of a member. Witnesses of releases before 0.4.0 do not answer this.
     Findings,
     /// The addresses from which relay agents send, four octets each.
     RelaySources,
@@ -33,13 +32,49 @@ pub(crate) enum ServerQuestion {
     Records(RecordsRequest),
 }
 
+/// A question of a member about the history.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) enum HistoryQuestion {
+    /// Since when is the history complete?
+    Since,
+    /// Which records come after this key?
+    After(Vec<u8>),
+    /// Which events come after the first id, up to the second? Release 0.1.0 gives no answer.
+    Events(EventId, EventId),
+}
+
+/// The position up to which a member has copied a server's paths.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Cursor {
+    /// Changes are counted anew in each process.
+    pub(crate) process: u64,
+    pub(crate) paths: PathCursor,
+}
+
+/// Asks for the records after these positions.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct RecordsRequest {
+    pub(crate) now: u64,
+    pub(crate) activity: Positions,
+    pub(crate) audit: Positions,
+}
+
+/// One run of a member's process. Earlier runs sort first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Run {
+    pub(crate) started: Timestamp,
+    pub(crate) member: MemberId,
+}
+
+/// For each run, the position up to which a member has its sequence.
+pub(crate) type Positions = BTreeMap<Run, u64>;
+
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::golden::check_message;
-    use replication_ledger::{EventId, Timestamp};
 
-    /// `Paths` and `Records` are pinned in the modules of their payloads.
+    /// `Paths` and `Records` are pinned together with their answers.
     #[test]
     fn questions_are_encoded_as_released() {
         let event = |index| EventId { at: Timestamp(1_800_000_000_000), index, number: 3 };

@@ -10,8 +10,8 @@
 //! | has no cluster | it joins |
 
 use crate::data_directory::new_id;
-use crate::http::state::blocking;
 use crate::running_member::RunningMember;
+use crate::runtime::blocking;
 use replication_ledger::MemberId;
 use replication_member::Mode;
 use replication_raft::{HandedOver, ReplicationError};

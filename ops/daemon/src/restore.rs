@@ -7,17 +7,17 @@
 
 use crate::data_directory::{DataDirectory, IDENTITY, LOST_AND_FOUND, new_id};
 use crate::error::ServeError;
+use crate::runtime::now;
 use crate::secrets::encrypt_secrets;
 use crate::tls::pem;
 use ops_config::MemberConfig;
-use replication_ledger::{ConfigChange, Role, Timestamp};
+use replication_ledger::{ConfigChange, Role};
 use replication_raft::{ClusterKey, Entropy, ReplicationError, Restoration, Restored, SystemClock};
 use std::fs::{self, File, Permissions};
 use std::io;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
 use storage::BackupSource;
 use storage::v5::Migration;
 
@@ -180,13 +180,6 @@ fn move_into_place(parts: &Path, data_dir: &Path) -> io::Result<()> {
     fs::rename(parts.join(IDENTITY), data_dir.join(IDENTITY))?;
     fs::remove_dir(parts)?;
     File::open(data_dir)?.sync_all()
-}
-
-/// Returns the time of day.
-pub fn now() -> Timestamp {
-    let since_1970 = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    // 64 bits of milliseconds are enough for 500 million years.
-    Timestamp(since_1970.as_millis() as u64)
 }
 
 #[cfg(test)]

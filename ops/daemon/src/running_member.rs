@@ -1,8 +1,8 @@
 //! The running member, as the admin API and the consumers of events use it.
 
-use crate::history::repair::again_after_repair;
 use crate::questions::ServerQuestion;
-use crate::restore;
+use crate::read_retry::again_after_repair;
+use crate::runtime;
 use crate::tls::admin_certificate::AdminCertificateRenewal;
 use replication_ledger::{
     Binding, Command, ConfigChange, ConfigRevision, DrainPlan, EventId, Holding, HostRevision,
@@ -38,7 +38,7 @@ impl RunningMember {
     /// authority now, and operators request that next. If this fails, the next regular renewal
     /// reports it.
     pub(crate) fn renew_certificate(&self) {
-        let _ = self.certificate.renew_with(self.authority_names(), restore::now().seconds());
+        let _ = self.certificate.renew_with(self.authority_names(), runtime::now().seconds());
     }
 
     /// Returns the DNS names that were added to the cluster's authority.

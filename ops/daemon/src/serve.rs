@@ -26,11 +26,12 @@ use crate::metrics::member_gauges::MemberGauges;
 use crate::metrics::pool_gauges::PoolGauges;
 use crate::metrics::{self, Counted};
 use crate::process::audit_hook::AuditHook;
-use crate::process::reload::Reload;
 use crate::process::{descriptors, events, service_manager, targets};
 use crate::redundancy::watch::{self as coverage_watch, CoverageWatch};
 use crate::rejoin::Rejoin;
+use crate::reload::Reload;
 use crate::running_member::RunningMember;
+use crate::runtime;
 use crate::shared_records::exchange;
 use crate::shared_records::files::RecordFiles;
 use crate::tls::admin_certificate::AdminCertificateRenewal;
@@ -121,7 +122,7 @@ pub async fn serve(
     let transport = pem::peer_transport(&config, directory.path())?;
     let (tls, tls_in_force) = watch::channel(admin_tls);
     let renewal = AdminCertificateRenewal::new(&config, &transport, &certificates, &tls);
-    renewal.renew(restore::now().seconds())?;
+    renewal.renew(runtime::now().seconds())?;
     let local = open_local_socket(&config, directory.path())?;
     let tokens = open_tokens(&config, &directory, &admin)?;
     // A script that waits for the port can now read its address and a token in the data directory.
@@ -139,9 +140,9 @@ pub async fn serve(
         MemberHandle::start_production(options(&config), resources).await.map_err(peer_port)?;
     let running = RunningMember::new(cluster, renewal.clone());
     let leasequery_tls = leasequery.as_ref().and_then(|leasequery| leasequery.tls.clone());
-    let record_files = Arc::new(RecordFiles::open(&config, Arc::clone(&replies), restore::now()));
+    let record_files = Arc::new(RecordFiles::open(&config, Arc::clone(&replies), runtime::now()));
     let shared = Arc::clone(&record_files.records);
-    audit.attach(&shared);
+    audit.attach(shared.recorder());
     let common = CommonAnswers { tokens: Arc::clone(&tokens), shared: Arc::clone(&shared) };
     let records = Arc::new(ConsoleRecords::new(replies));
     let offers = Arc::new(OfferTable::new(OfferLimits::default()));
@@ -181,7 +182,7 @@ pub async fn serve(
         console_url: config.admin.listen.ip().is_unspecified().then(|| config.console_url()),
         stopping: stopping.clone(),
         data_dir: config.data_dir.clone(),
-        bootstrap: bootstrap.clone(),
+        bootstrap: bootstrap.as_ref().map(|bootstrap| Arc::clone(&bootstrap.state)),
         rejoin: Rejoin::new(config.data_dir.clone(), config.written_id),
     };
     let forming = bootstrap.map(|bootstrap| admin_runtime.spawn(bootstrap.run(api.clone())));
@@ -233,9 +234,9 @@ pub async fn serve(
         tokio::spawn(member_events::run(running.clone())),
         tokio::spawn(running.member.clone().follow_drain_plans()),
         tokio::spawn(names.run()),
-        tokio::spawn(certificates.warn(|| restore::now().seconds() as i64)),
+        tokio::spawn(certificates.warn(|| runtime::now().seconds() as i64)),
         tokio::spawn(reload.run(hangup)),
-        tokio::spawn(renewal.run(authority_names, || restore::now().seconds())),
+        tokio::spawn(renewal.run(authority_names, || runtime::now().seconds())),
     ];
     let version = env!("CARGO_PKG_VERSION");
     let member = config.id;
@@ -270,7 +271,7 @@ pub async fn serve(
     stop_in_order(running, packets, requestors, admin, stop_admin).await;
     within("relay coverage", HAND_OVER_DEADLINE, stored).await;
     watchers.iter().for_each(JoinHandle::abort);
-    let closed = tokio::task::spawn_blocking(move || record_files.close(restore::now()));
+    let closed = tokio::task::spawn_blocking(move || record_files.close(runtime::now()));
     within("the audit trail", STOP_DEADLINE, closed).await;
     local_socket::remove(directory.path());
     drop(directory);

@@ -9,22 +9,23 @@ mod protocol;
 
 pub use protocol::BootstrapSecret;
 
+use crate::bootstrap_state::BootstrapState;
 use crate::error::{ServeError, chain};
 use crate::http::error::ApiError;
 use crate::http::handlers::config::brake::Brake;
 use crate::http::handlers::{cluster, config};
-use crate::http::state::{Api, blocking};
+use crate::http::state::Api;
 use crate::process::{events, targets};
 use crate::rejoin;
+use crate::runtime::blocking;
 use crate::tls::pem;
 use decisions::Step;
 use futures_util::future::join_all;
 use ops_config::{BootstrapConfig, ListedMember, MemberConfig};
 use protocol::{Answer, Probe, Side};
-use replication_ledger::{Globals, LedgerView, Role, Session};
+use replication_ledger::{LedgerView, Role};
 use replication_raft::{ReplicationError, SessionBinding};
-use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 const ROUND_INTERVAL: Duration = Duration::from_millis(500);
@@ -38,8 +39,7 @@ pub(crate) struct Bootstrap {
     name: String,
     role: Role,
     secret: BootstrapSecret,
-    /// The last logged reason for each listed member: why this one waits, or refuses the other.
-    reasons: Mutex<BTreeMap<String, String>>,
+    pub(crate) state: Arc<BootstrapState>,
 }
 
 /// Reads the secret of a member with `[bootstrap]`.
@@ -68,36 +68,8 @@ impl Bootstrap {
         let Some(config) = member.bootstrap.clone() else { return Ok(None) };
         let (name, role) = (member.name.clone(), member.role);
         let secret = read_secret(&config, role)?;
-        Ok(Some(Arc::new(Bootstrap { config, name, role, secret, reasons: Mutex::default() })))
-    }
-
-    /// The reason why this member has no cluster or no configuration yet.
-    pub(crate) fn waits_for(&self) -> Option<String> {
-        self.reasons.lock().unwrap_or_else(PoisonError::into_inner).get(&self.name).cloned()
-    }
-
-    fn is_new_reason(&self, member: &str, reason: &str) -> bool {
-        let mut reasons = self.reasons.lock().unwrap_or_else(PoisonError::into_inner);
-        reasons.insert(member.to_owned(), reason.to_owned()).as_deref() != Some(reason)
-    }
-
-    /// Refuses the first configuration until every listed member has stored the id of the cluster.
-    /// Before that, the loss of one disk could make all members look empty again.
-    ///
-    /// # Errors
-    /// A member has not joined yet.
-    pub(crate) fn check_formed(&self, globals: &Globals) -> Result<(), ApiError> {
-        let has_joined = |name: &&str| {
-            globals.members.values().any(|it| it.name == *name && it.session != Session(0))
-        };
-        let names = self.config.members.iter().map(|member| &member.name[..]);
-        let missing = Vec::from_iter(names.filter(|name| !has_joined(name))).join(", ");
-        if globals.settings.revision > 0 || missing.is_empty() {
-            return Ok(());
-        }
-        let reason =
-            format!("the following members listed in `[bootstrap]` have not joined yet: {missing}");
-        Err(ApiError::NotNow { reason })
+        let state = Arc::new(BootstrapState::new(&name, &config));
+        Ok(Some(Arc::new(Bootstrap { config, name, role, secret, state })))
     }
 
     /// Answers the calls of empty members, and takes the steps of this one. Ends when the cluster
@@ -115,14 +87,14 @@ impl Bootstrap {
             };
             match step {
                 Ok(true) => break,
-                Err(reason) if self.is_new_reason(&self.name, &reason) => {
+                Err(reason) if self.state.is_new_reason(&self.name, &reason) => {
                     tracing::info!(target: targets::SERVE, event = events::BOOTSTRAP_WAITS, reason);
                 }
                 Ok(false) | Err(_) => {}
             }
             tokio::time::sleep(ROUND_INTERVAL).await;
         }
-        self.reasons.lock().unwrap_or_else(PoisonError::into_inner).remove(&self.name);
+        self.state.finish();
     }
 
     /// Takes the next step of an empty member. Returns false, because more steps follow.
@@ -188,7 +160,11 @@ impl Bootstrap {
     async fn complete(&self, api: &Api) -> Result<bool, String> {
         let (is_empty, revision, formed) = api.backend.read(|view| {
             let globals = view.globals();
-            (globals.members.is_empty(), globals.settings.revision, self.check_formed(globals))
+            (
+                globals.members.is_empty(),
+                globals.settings.revision,
+                self.state.check_formed(globals),
+            )
         });
         if revision > 0 || self.role == Role::Witness {
             return Ok(true);
@@ -200,9 +176,7 @@ impl Bootstrap {
                 Err(error) => Err(chain(&error)),
             };
         }
-        if let Err(ApiError::NotNow { reason }) = formed {
-            return Err(reason);
-        }
+        formed?;
         let Some(path) = self.config.network.clone() else { return Ok(true) };
         if !api.backend.mode().commits() {
             return Ok(false);
@@ -243,7 +217,7 @@ impl Bootstrap {
             (Some(_), Role::Server) => match self.admit(api, caller).await {
                 Ok(token) => Answer::Admitted(token),
                 Err(reason) => {
-                    if self.is_new_reason(&caller.name, &reason) {
+                    if self.state.is_new_reason(&caller.name, &reason) {
                         let name = &caller.name;
                         // Refusals are normal while the cluster is forming.
                         if cluster::shown(api).config_revision > 0 {

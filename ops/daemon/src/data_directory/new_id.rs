@@ -7,8 +7,8 @@
 //! A running member writes the file `next-id` and starts again. The start moves the files before
 //! any database is open, and removes `next-id` last. Every step can be repeated after a crash.
 
+use super::{AUTHORIZATION, REMOVED, TOKENS};
 use super::{IDENTITY, LOCK, LOST_AND_FOUND, write_identity};
-use crate::http::auth::token_store::{AUTHORIZATION, REMOVED, TOKENS};
 use crate::private_file;
 use crate::process::{events, targets};
 use replication_ledger::MemberId;

@@ -2,8 +2,8 @@
 
 use super::event_reader::EventReader;
 use super::recent_events::RecentEvents;
-use crate::restore::now;
 use crate::running_member::RunningMember;
+use crate::runtime::now;
 use ops_api::console::ClusterEvent;
 use ops_api::events::EventEntry;
 use ops_console::day::{Day, Interval};

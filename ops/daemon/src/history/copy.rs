@@ -5,7 +5,7 @@
 
 use super::{Checkpoint, INTERVAL, with_archive, with_history};
 use crate::process::targets;
-use crate::questions::ServerQuestion;
+use crate::questions::{HistoryQuestion, ServerQuestion};
 use crate::running_member::RunningMember;
 use replication_ledger::{EventId, LedgerView, MemberId, Timestamp};
 use replication_raft::ReplicationError;
@@ -20,17 +20,6 @@ const ANSWER_LEN: usize = 32 << 10;
 /// A copy that fails for this long is reported. Other members may need some seconds to start.
 const WARNING_AFTER: Duration = Duration::from_secs(60);
 const WARNING_INTERVAL: Duration = Duration::from_secs(3600);
-
-/// A question of a member about the history.
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) enum HistoryQuestion {
-    /// Since when is the history complete?
-    Since,
-    /// Which records come after this key?
-    After(Vec<u8>),
-    /// Which events come after the first id, up to the second? Release 0.1.0 gives no answer.
-    Events(EventId, EventId),
-}
 
 /// The answer to [`HistoryQuestion::Events`].
 #[derive(Serialize, Deserialize)]

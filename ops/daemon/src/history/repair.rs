@@ -7,38 +7,11 @@ use super::{Checkpoint, INTERVAL, with_history};
 use crate::process::targets;
 use crate::running_member::RunningMember;
 use std::time::Duration;
-use storage::{Archive, CheckPosition, History, StorageError};
+use storage::{CheckPosition, History};
 use tokio::time::{Instant, sleep, timeout_at};
 
 /// The time between two checks of the whole history.
 const CHECK_PAUSE: Duration = Duration::from_secs(24 * 3600);
-/// The longest wait for a damaged history to be replaced and filled. A single server has nobody
-/// to fill it from.
-const REPAIR_WAIT: Duration = Duration::from_secs(10);
-
-/// Calls `read`. If that is the first to meet damage in the history, calls it again after the repair.
-/// It blocks meanwhile.
-// [AV-F5]
-pub(crate) fn again_after_repair<T>(
-    archive: &Archive,
-    read: impl Fn() -> Result<T, StorageError>,
-) -> Result<T, StorageError> {
-    let has_met_damage = |error: &StorageError| {
-        matches!(error, StorageError::Read { database: "history", .. }) && error.damage().is_some()
-    };
-    let mut result = read();
-    let give_up_at = Instant::now() + REPAIR_WAIT;
-    while result.as_ref().is_err_and(has_met_damage) {
-        std::thread::sleep(INTERVAL);
-        if Instant::now() >= give_up_at {
-            return read();
-        }
-        if archive.gap().is_ok_and(|gap| gap.is_none()) {
-            result = read();
-        }
-    }
-    result
-}
 
 /// Checks the history after the start and then daily, at some megabytes per second.
 pub(crate) async fn run(member: RunningMember) {

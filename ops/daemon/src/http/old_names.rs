@@ -3,8 +3,9 @@
 
 use super::error::ApiError;
 use super::routes::Route;
-use super::state::{Api, blocking};
+use super::state::Api;
 use super::{handlers, legacy_output};
+use crate::runtime::blocking;
 use axum::body::{Body, to_bytes};
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri, header};

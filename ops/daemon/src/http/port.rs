@@ -6,6 +6,7 @@
 use super::connections::{AdminConnection, AdminConnections, Admission, PLACES_PER_ADDRESS};
 use super::error::ApiError;
 use super::plain_http;
+use crate::process::descriptors::REFUSED_CONNECTIONS_MAX;
 use axum::Router;
 use axum::body::Body;
 use futures_util::{StreamExt, stream};
@@ -47,9 +48,6 @@ const BODY_RATE_MIN: u64 = 64 << 10;
 const BODY_GRACE: Duration = Duration::from_secs(5);
 /// The time until the next attempt if the system has no file descriptor for a new connection.
 const ACCEPT_RETRY: Duration = Duration::from_millis(50);
-
-/// The most connections beyond the limit that are open to be told so. A new one replaces the oldest.
-pub(crate) const REFUSED_CONNECTIONS_MAX: usize = 16;
 
 /// The certificate and key for new connections. `None`: they do not use TLS.
 pub type TlsInForce = watch::Receiver<Option<Arc<ServerConfig>>>;

@@ -1,7 +1,7 @@
 //! The parts of a call that handlers need. A malformed part is refused with a problem document.
 
 use super::error::ApiError;
-use super::state::blocking;
+use crate::runtime::blocking;
 use axum::body::Bytes;
 use axum::extract::{self, FromRequest, FromRequestParts, Request};
 use axum::http::header::CONTENT_TYPE;

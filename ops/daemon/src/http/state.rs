@@ -4,7 +4,7 @@ use super::auth::callers::Callers;
 use super::error::ApiError;
 use super::handlers::network::NetworkState;
 use super::handlers::overview::OverviewCache;
-use crate::bootstrap::Bootstrap;
+use crate::bootstrap_state::BootstrapState;
 use crate::feed::console_records::ConsoleRecords;
 use crate::inventory::Inventory;
 use crate::metrics::member_gauges::MemberGauges;
@@ -15,12 +15,12 @@ use crate::running_member::RunningMember;
 use crate::shared_records::SharedRecords;
 use crate::tls::certificates::Certificates;
 use metrics_exporter_prometheus::PrometheusHandle;
-use replication_ledger::{Command, LedgerView, Outcome, Salt, Timestamp, Version};
+use replication_ledger::{Command, LedgerView, Outcome, Salt, Version};
 use replication_raft::{Entropy, ProposeError, ReplicationError, SystemClock};
 use server_net::Reconfigurer;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
 /// The state that all handlers share.
@@ -55,29 +55,11 @@ pub(crate) struct Api {
     pub(crate) stopping: watch::Receiver<bool>,
     pub(crate) data_dir: PathBuf,
     /// `None` without `[bootstrap]`.
-    pub(crate) bootstrap: Option<Arc<Bootstrap>>,
+    pub(crate) bootstrap: Option<Arc<BootstrapState>>,
     /// The steps by which this member gets a new id.
     pub(crate) rejoin: Rejoin,
     /// Tells DHCPv6 clients to renew.
     pub(crate) reconfigurer: Reconfigurer,
-}
-
-impl Api {
-    /// Returns the time of day, for remaining times.
-    pub(crate) fn now(&self) -> Timestamp {
-        let since_1970 = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        // 64 bits of milliseconds are enough for 500 million years.
-        Timestamp(since_1970.as_millis() as u64)
-    }
-}
-
-/// Runs work that waits for the disk or reads many bindings on a thread of its own, so that it does
-/// not delay other calls.
-pub(crate) async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
-    match tokio::task::spawn_blocking(work).await {
-        Ok(done) => done,
-        Err(panic) => std::panic::resume_unwind(panic.into_panic()),
-    }
 }
 
 /// Returns the version in force. If all members read a newer one, as in a new cluster, this waits a

@@ -2,11 +2,12 @@
 
 use super::auth::callers::Callers;
 use super::auth::gate::REFUSAL_DELAY;
-use super::auth::token_store::{AUTHORIZATION, TokenStore, read_secret};
+use super::auth::token_store::{TokenStore, read_secret};
 use super::error::ApiError;
 use super::port::serve;
 use super::router::router;
 use super::state::Api;
+use crate::data_directory::AUTHORIZATION;
 use crate::metrics::member_gauges::MemberGauges;
 use crate::metrics::pool_gauges::PoolGauges;
 use crate::tls::certificates::Certificates;

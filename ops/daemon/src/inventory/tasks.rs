@@ -2,9 +2,9 @@
 
 use super::trend::MINUTE;
 use super::{Inventory, lock, trend_file};
-use crate::http::state::blocking;
-use crate::restore;
 use crate::running_member::RunningMember;
+use crate::runtime;
+use crate::runtime::blocking;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -23,7 +23,7 @@ async fn measure(inventory: &Arc<Inventory>, running: &RunningMember, unsaved: &
     let mut recorded_at = 0;
     loop {
         tokio::time::sleep(TICK).await;
-        let now = restore::now().seconds();
+        let now = runtime::now().seconds();
         let is_due = now.abs_diff(recorded_at) >= MINUTE && running.incomplete().is_none();
         // Counting competes with DHCP for the lease table, so it is frequent only for API callers.
         if !is_due && !inventory.is_in_use.load(Ordering::Relaxed) {

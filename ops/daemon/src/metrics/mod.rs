@@ -3,7 +3,6 @@
 //! The other crates declare their own metrics. The gauges here need the whole member.
 
 mod backup_timer;
-pub(crate) mod last_backup;
 pub(crate) mod member_gauges;
 pub(crate) mod old_names;
 pub(crate) mod pool_gauges;
@@ -11,6 +10,7 @@ mod pool_totals;
 
 use crate::disk_space::DiskSpace;
 use crate::error::ServeError;
+use crate::last_backup;
 use crate::measurements::own_settled_index;
 use crate::running_member::RunningMember;
 use crate::usage::usage;

@@ -4,7 +4,6 @@
 //! clients. So connections must never use the descriptors of the storage.
 
 use super::{events, targets};
-use crate::http::port::REFUSED_CONNECTIONS_MAX;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 /// The descriptors of the three databases, including those that RocksDB does not count in
@@ -20,6 +19,8 @@ const ADMIN_LOOPBACK: u64 = 33;
 const ADMIN_NETWORK: u64 = 224;
 /// The fewest connections from other machines. An operator can always connect.
 const ADMIN_NETWORK_MIN: u64 = 4;
+/// The most connections beyond the limit that are open to be told so. A new one replaces the oldest.
+pub(crate) const REFUSED_CONNECTIONS_MAX: usize = 16;
 
 /// Raises the limit of the process as far as the system permits. Returns the most connections to
 /// the admin port from other machines.

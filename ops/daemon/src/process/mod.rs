@@ -1,4 +1,4 @@
-//! The process and its environment: the log, panics, signals, systemd and file descriptors.
+//! The process and its environment: the log, panics, systemd and file descriptors.
 
 pub mod audit_hook;
 pub mod descriptors;
@@ -8,6 +8,5 @@ mod log_lines;
 pub mod logging;
 mod old_names;
 pub mod panics;
-pub(crate) mod reload;
 pub mod service_manager;
 pub mod targets;

@@ -1,5 +1,6 @@
 //! What a server tells the other members for the redundancy check.
 
+use crate::questions::Cursor;
 use crate::running_member::RunningMember;
 use replication_ledger::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -25,14 +26,6 @@ impl Abilities {
     pub(crate) fn serves(self, is_ipv6: bool) -> bool {
         if is_ipv6 { self.has_ipv6 } else { self.has_ipv4 }
     }
-}
-
-/// The position up to which a member has copied a server's paths.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Cursor {
-    /// Changes are counted anew in each process.
-    pub(super) process: u64,
-    pub(super) paths: PathCursor,
 }
 
 /// One answer of a server.

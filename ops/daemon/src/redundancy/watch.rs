@@ -2,10 +2,10 @@
 
 use super::coverage_file::CoverageFile;
 use super::relays::Relay;
-use super::report::{Abilities, Cursor, OwnPaths, ServerReport};
-use crate::http::state::blocking;
-use crate::questions::ServerQuestion;
+use super::report::{Abilities, OwnPaths, ServerReport};
+use crate::questions::{Cursor, ServerQuestion};
 use crate::running_member::RunningMember;
+use crate::runtime::blocking;
 use crate::verdict::findings::Findings;
 use ops_api::cluster::Cluster;
 use ops_config::MemberConfig;

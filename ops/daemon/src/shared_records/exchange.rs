@@ -1,10 +1,10 @@
 //! Takes a sample every few seconds, and then copies new records from the other members.
 
 use super::sample::{SAMPLE_SECONDS, Sample, round_down};
-use super::{Positions, Presence, Run, SharedRecords, audit};
-use crate::questions::ServerQuestion;
-use crate::restore::now;
+use super::{Presence, Run, SharedRecords, audit};
+use crate::questions::{RecordsRequest, ServerQuestion};
 use crate::running_member::RunningMember;
+use crate::runtime::now;
 use futures_util::future::join_all;
 use replication_ledger::MemberId;
 use serde::{Deserialize, Serialize};
@@ -21,14 +21,6 @@ const REQUESTS_MAX: usize = 64;
 const COPY_DELAY: Duration = Duration::from_millis(500);
 /// A round ends before the next sample is due. The next round continues where it stopped.
 const ROUND_TIMEOUT: Duration = Duration::from_secs(4);
-
-/// Asks for the records after these positions.
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct RecordsRequest {
-    now: u64,
-    activity: Positions,
-    audit: Positions,
-}
 
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct RecordsResponse {

@@ -1,9 +1,9 @@
 //! Keeps the records across restarts. After a crash, the other members supply the newest ones.
 
 use super::{Run, SharedRecords, State};
-use crate::http::state::blocking;
-use crate::metrics::last_backup;
+use crate::last_backup;
 use crate::process::{events, targets};
+use crate::runtime::blocking;
 use crate::state_file::StateFile;
 use ops_config::MemberConfig;
 use ops_console::replies::ReplyCounters;

@@ -16,15 +16,17 @@ mod sample;
 #[cfg(test)]
 mod tests;
 
+use crate::process::audit_hook::AdminChange;
+use crate::questions::{Positions, Run};
+use crate::runtime;
 use activity::ActivityLog;
 use audit::{AuditTrail, Change};
 use ops_api::activity::Activity;
 use ops_api::audit::AuditPage;
 use ops_console::replies::ReplyCounters;
-use replication_ledger::{MemberId, Role, Timestamp};
+use replication_ledger::{MemberId, Role};
 use replication_raft::{ClusterStatus, MemberStatus};
 use sample::{SAMPLE_SECONDS, Sampler, round_down};
-use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
@@ -32,16 +34,6 @@ use tokio::sync::Notify;
 
 /// Charts wait this long for a reachable server's samples before they continue without it.
 const SAMPLE_WAIT_SECONDS: u64 = 3 * SAMPLE_SECONDS;
-
-/// One run of a member's process. Earlier runs sort first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) struct Run {
-    pub(crate) started: Timestamp,
-    pub(crate) member: MemberId,
-}
-
-/// For each run, the position up to which a member has its sequence.
-type Positions = BTreeMap<Run, u64>;
 
 /// A member's last report about itself.
 struct Presence {
@@ -125,6 +117,15 @@ impl SharedRecords {
         let samples = state.activity.within(start..round_down(end, SAMPLE_SECONDS));
         let since = samples.first().map(|sample| sample.from);
         Activity { step, since, missing, points: chart::points(&samples, step), leases: None }
+    }
+
+    /// Returns a function that adds successful changes to the audit trail.
+    pub(crate) fn recorder(self: &Arc<Self>) -> impl Fn(AdminChange) + Send + Sync + 'static {
+        let records = Arc::clone(self);
+        move |AdminChange { caller, action, details }| {
+            let at = runtime::now();
+            records.record_change(Change { at, caller, action, details, failure: None });
+        }
     }
 
     /// Adds a change that was requested through this member to the audit trail.

@@ -3,6 +3,7 @@ use super::sample::Sample;
 use super::*;
 use ops_api::audit::AuditResult;
 use ops_console::latency::bucket_of;
+use replication_ledger::Timestamp;
 use std::ops::Range;
 use storage::encoding::{decode, encode};
 

@@ -133,7 +133,7 @@ impl PacketPath {
             absent: self.listen.iter().filter(|it| is_absent(**it)).map(SocketAddr::ip).collect(),
             has_overflowed: overflow.is_some(),
             is_buffer_small: overflow.is_some_and(|it| it.is_buffer_small),
-            refused_reply: refused.map(|it| (it.to, it.error.to_string())),
+            refused_reply: refused.map(|it| (it.to.ip(), it.error.to_string())),
             sign: running.member.sign().map(|sign| sign.as_str().to_owned()),
             second_cluster: running.member.second_cluster().map(|member| member.0),
             kerberos_library_error: kerberos_library_error(running),

@@ -12,6 +12,7 @@ use ops_config::value::{display_duration, duration};
 use ops_daemon::config_source::ConfigSource;
 use ops_daemon::error::ServeError;
 use ops_daemon::restore::{self, Statements};
+use ops_daemon::runtime;
 use replication_ledger::{MemberId, Timestamp};
 use replication_raft::{ReplicationError, Restored};
 use std::num::NonZeroU32;
@@ -69,7 +70,7 @@ impl RestoreArguments {
 
 /// Says for how long a restored member gives new clients no address. `None` if it does not wait.
 pub(super) fn wait_after(restored: &Restored) -> Option<String> {
-    let left = |until: Timestamp| until.seconds().saturating_sub(restore::now().seconds());
+    let left = |until: Timestamp| until.seconds().saturating_sub(runtime::now().seconds());
     let seconds = left(restored.wait_until);
     let mut time = match restored.wait_until == Timestamp::NEVER {
         true => "ever".to_owned(),
@@ -125,7 +126,7 @@ pub(crate) fn make_member(arguments: &RestoreArguments) -> Result<()> {
     let old = match &arguments.paths[..] {
         [file] if v5::is_backup(file) => Migration::of_backup(file)?,
         [file] if !file.is_dir() => return restore_backup(file, arguments),
-        directories => Migration::of_directories(directories, restore::now())?,
+        directories => Migration::of_directories(directories, runtime::now())?,
     };
     migration::make_member(old, arguments)
 }

@@ -7,7 +7,7 @@ use super::tokens::{CallerName, CallerPermission};
 use crate::http::error::ApiError;
 use crate::http::port::{self, CallerConnection};
 use crate::process::{events, targets};
-use crate::restore::now;
+use crate::runtime::now;
 use crate::shared_records::SharedRecords;
 use crate::shared_records::audit::Change;
 use axum::Extension;

@@ -13,7 +13,7 @@ use crate::http::port::CallerConnection;
 use crate::http::request::Body;
 use crate::http::routes::Route;
 use crate::http::state::Api;
-use crate::restore::now;
+use crate::runtime::now;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderName, StatusCode, header};
 use axum::{Extension, Json};

@@ -7,9 +7,9 @@
 use super::callers::{self, Callers};
 use super::tokens::{self, Tokens};
 use crate::http::error::ApiError;
-use crate::http::state::blocking;
 use crate::questions::ServerQuestion;
-use crate::restore::now;
+use crate::runtime::blocking;
+use crate::runtime::now;
 use ops_api::tokens::{Adoption, NewToken, Permission, TokenScope, TokenSecret, TokenState};
 use replication_ledger::{
     Command, LedgerView, MemberId, Outcome, Refusal, Role, SecretHash, Token,

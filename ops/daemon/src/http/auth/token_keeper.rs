@@ -2,7 +2,7 @@
 
 use super::callers::Callers;
 use crate::http::error::ApiError;
-use crate::http::state::blocking;
+use crate::runtime::blocking;
 use replication_ledger::{Command, LedgerView, SecretHash};
 use std::sync::Arc;
 use std::time::{Duration, Instant};

@@ -7,6 +7,7 @@
 
 use super::old_names;
 use super::tokens::{self, Token, Tokens};
+use crate::data_directory::{AUTHORIZATION, REMOVED, TOKENS};
 use crate::error::ServeError;
 use crate::http::error::ApiError;
 use crate::private_file;
@@ -19,10 +20,6 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 use storage::spare;
 
-/// The file in the data directory with the secret of the token `local`.
-pub const AUTHORIZATION: &str = "authorization";
-pub(crate) const TOKENS: &str = "tokens.toml";
-pub(crate) const REMOVED: &str = "tokens-removed";
 /// The start of the file `authorization`, so that `curl -H @FILE` can use it.
 const HEADER: &str = "Authorization: Bearer ";
 

@@ -4,6 +4,7 @@ use crate::http::openapi::Operation;
 use crate::http::request::Query;
 use crate::http::routes::Route;
 use crate::http::state::Api;
+use crate::runtime;
 use axum::Json;
 use axum::extract::State;
 use ops_api::activity::{ACTIVITY_PATH, ActiveLeases, Activity};
@@ -47,7 +48,8 @@ async fn show(State(api): State<Api>, Query(query): Query<ActivityQuery>) -> Jso
         Range::Hour => (3600, 15),
         Range::Day => (24 * 3600, 300),
     };
-    let activity = api.shared.activity(&api.backend.status(), seconds, step, api.now().seconds());
+    let activity =
+        api.shared.activity(&api.backend.status(), seconds, step, runtime::now().seconds());
     let ActiveCounts { ipv4, ipv6, prefixes } = api.backend.member.view().active_counts();
     let is_complete = api.backend.incomplete().is_none();
     let leases = is_complete.then_some(ActiveLeases { ipv4, ipv6, prefixes });

@@ -5,8 +5,9 @@ use super::{cluster, console};
 use crate::http::openapi::Operation;
 use crate::http::request::Query;
 use crate::http::routes::Route;
-use crate::http::state::{Api, blocking};
+use crate::http::state::Api;
 use crate::questions::ServerQuestion;
+use crate::runtime::{self, blocking};
 use crate::verdict::{Evidence, conflicts, judge, kerberos};
 use crate::{redundancy, usage6};
 use axum::Json;
@@ -89,7 +90,7 @@ pub(super) async fn assess(api: &Api, findings: &ServerFindings) -> Overview {
     let reachable = cluster.members.iter().filter(|member| member.contact);
     let findings = reachable.filter_map(|member| decode(member.id)).collect();
     let checked = redundancy::check::judge(&cluster, &reports);
-    let (relays, now) = (reports.gaps, api.now().seconds());
+    let (relays, now) = (reports.gaps, runtime::now().seconds());
     let bootstrap = api.bootstrap.as_ref().and_then(|bootstrap| bootstrap.waits_for());
     let recovery = api.backend.read(|view| view.globals().assertion?.lossy);
     let verdict = Verdict {

@@ -12,8 +12,9 @@ use crate::http::error::ApiError;
 use crate::http::openapi::Operation;
 use crate::http::request::Query;
 use crate::http::routes::Route;
-use crate::http::state::{Api, blocking};
+use crate::http::state::Api;
 use crate::running_member::{RelaySubOption, RunningMember, View};
+use crate::runtime::{self, blocking};
 use crate::usage::SCAN_LEN;
 use axum::Json;
 use axum::extract::State;
@@ -97,7 +98,7 @@ async fn show(
         parameter("remote_id", query.remote_id, octets)?.map(HistoryKey::RemoteId),
     ];
     let key = super::history::only_key(keys, "ip, mac, duid, circuit_id, remote_id")?;
-    blocking(move || Search { backend: &api.backend, vpn }.run(key, api.now())).await.map(Json)
+    blocking(move || Search { backend: &api.backend, vpn }.run(key, runtime::now())).await.map(Json)
 }
 
 struct Search<'a> {

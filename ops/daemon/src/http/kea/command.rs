@@ -9,8 +9,8 @@ use crate::http::handlers::hosts;
 use crate::http::handlers::leases::{VpnQuery, release, v6};
 use crate::http::port::CallerConnection;
 use crate::http::request::{Path, Query};
-use crate::http::state::blocking;
 use crate::process::{events, targets};
+use crate::runtime::blocking;
 use axum::extract::State;
 use axum::{Extension, Json};
 use ops_api::tokens::Permission;
@@ -90,7 +90,7 @@ impl Context {
     /// Returns the warnings. The handlers check the caller's label.
     async fn commit(&self, change: Change) -> Result<Vec<String>, ApiError> {
         let (api, what) = (&self.server.api, self.action());
-        let origin = hosts::origin(api, &self.name, self.caller.label.clone(), &what);
+        let origin = hosts::origin(&self.name, self.caller.label.clone(), &what);
         let (name, Json(outcome)) = match change {
             Change::SetHost { host, .. } => {
                 (host.name.clone(), hosts::change(api, origin, vec![*host], false).await?)

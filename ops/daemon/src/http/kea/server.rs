@@ -2,6 +2,7 @@
 
 use crate::http::state::Api;
 use crate::running_member::View;
+use crate::runtime;
 use ops_api::lease_summary::LeaseKind;
 use ops_config::MemberConfig;
 use ops_config::edit::Family;
@@ -46,7 +47,7 @@ impl Server for KeaServer {
     }
 
     fn now(&self) -> Timestamp {
-        self.api.now()
+        runtime::now()
     }
 
     fn status(&self) -> Status {

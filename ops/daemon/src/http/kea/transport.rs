@@ -2,7 +2,7 @@
 
 use crate::http::error::ApiError;
 use crate::http::router::BODY_LEN_MAX;
-use crate::http::state::blocking;
+use crate::runtime::blocking;
 use axum::Json;
 use axum::body::{Body, to_bytes};
 use axum::extract::Request;

@@ -16,7 +16,7 @@ fn changes_and_refused_calls_are_logged_at_level_warn() {
     subscriber.json().flatten_event(true).finish().with(hook.clone()).init();
 
     let called = Called::configured();
-    hook.attach(&called.member.shared);
+    hook.attach(called.member.shared.recorder());
     let body = r#"{"name":"audited","role":"read"}"#;
     assert_eq!(called.call("POST", "/v1/tokens", "application/json", body).0, 200);
     assert_eq!(called.call_with("", "GET", "/v1/hosts/audited", "text/plain", "").0, 401);

@@ -1,7 +1,7 @@
 //! The calls that the console's dashboard polls.
 
 use super::*;
-use crate::restore::now;
+use crate::runtime::now;
 use crate::shared_records::exchange::copy_from_all;
 use serde_json::{Value, json};
 

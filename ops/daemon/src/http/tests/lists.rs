@@ -53,7 +53,7 @@ fn leases_of_all_types_are_filtered_and_sorted() {
 #[test]
 fn pages_of_a_large_site_agree_with_a_full_scan() {
     let called = site();
-    let expires = crate::restore::now().seconds() + 600;
+    let expires = crate::runtime::now().seconds() + 600;
     for third in 1..=10 {
         let leases = (1..=250).map(|fourth| {
             let mac = format!("02:00:00:01:{third:02x}:{fourth:02x}");

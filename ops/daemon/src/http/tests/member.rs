@@ -3,8 +3,9 @@
 use super::*;
 use crate::answers::{self, CommonAnswers};
 use crate::feed::console_records::ConsoleRecords;
+use crate::questions::Run;
 use crate::running_member::RunningMember;
-use crate::shared_records::{Run, SharedRecords};
+use crate::shared_records::SharedRecords;
 use crate::tls::admin_certificate::AdminCertificateRenewal;
 use crate::tls::pem;
 use crate::verdict::findings::PacketPath;
@@ -97,7 +98,7 @@ impl TestMember {
         });
         let recent = Arc::new(RecentClientTable::new(64));
         let records = Arc::new(ConsoleRecords::new(Arc::default()));
-        let run = Run { started: crate::restore::now(), member: config.id };
+        let run = Run { started: crate::runtime::now(), member: config.id };
         let shared = Arc::new(SharedRecords::new(run, name.to_owned(), Some(Arc::default())));
         let tokens =
             Arc::new(TokenStore::open(path, None, Arc::new(SystemClock)).expect("it is new"));

@@ -6,9 +6,10 @@ use crate::http::error::ApiError;
 use crate::http::openapi::{CHANGE, Operation};
 use crate::http::request::{self, Query};
 use crate::http::routes::Route;
-use crate::http::state::{Api, blocking};
-use crate::metrics::last_backup;
+use crate::http::state::Api;
+use crate::last_backup;
 use crate::process::{events, targets};
+use crate::runtime::{self, blocking};
 use axum::Extension;
 use axum::body::{Body, Bytes};
 use axum::extract::State;
@@ -63,7 +64,7 @@ async fn record(
     State(api): State<Api>,
     request::Body(BackupReport { kind }): request::Body<BackupReport>,
 ) -> Result<StatusCode, ApiError> {
-    let (data_dir, seconds) = (api.data_dir.clone(), api.now().seconds());
+    let (data_dir, seconds) = (api.data_dir.clone(), runtime::now().seconds());
     let recorded = blocking(move || last_backup::record(&data_dir, kind, seconds)).await;
     recorded.map_err(|source| ApiError::NotRecorded { source })?;
     api.shared.record_backup(seconds);

@@ -15,8 +15,9 @@ use crate::http::error::ApiError;
 use crate::http::openapi::{CHANGE, Operation};
 use crate::http::request::{ConfigText, Query};
 use crate::http::routes::Route;
-use crate::http::state::{Api, blocking, commit, version_in_force};
+use crate::http::state::{Api, commit, version_in_force};
 use crate::process::{events, targets};
+use crate::runtime::{self, blocking};
 use crate::secrets::{encrypt_secrets, with_secrets};
 use axum::extract::State;
 use axum::http::{HeaderMap, header};
@@ -184,7 +185,7 @@ pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Changed, ApiErro
         None => Vec::new(),
     };
     let tag = ops_config::revision_tag(&before);
-    let now = api.now();
+    let now = runtime::now();
     if new.dry_run {
         check_base(&before, &tag, new.replaces.as_deref().or(Some("*")))?;
         let backend = api.backend.clone();
@@ -193,7 +194,8 @@ pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Changed, ApiErro
         return Ok(Changed { tag, outcome, warnings, side_effects });
     }
     if let Some(bootstrap) = &api.bootstrap {
-        api.backend.read(|view| bootstrap.check_formed(view.globals()))?;
+        let formed = api.backend.read(|view| bootstrap.check_formed(view.globals()));
+        formed.map_err(|reason| ApiError::NotNow { reason })?;
     }
     // The first line names the revision, and does not belong to the text.
     let (_, text) = ops_config::split_heading(&text);
@@ -219,7 +221,7 @@ pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Changed, ApiErro
     })
     .await;
     new.brake.check(effect.leases_ended + effect.leases_not_renewed)?;
-    let (caller, at_seconds) = (new.caller, api.now().seconds());
+    let (caller, at_seconds) = (new.caller, runtime::now().seconds());
     settings.change = ConfigChange { caller: caller.clone(), at_seconds, message: new.message };
     let after = ConfigRevision { number: before.number + 1, ..settings.as_revision() };
     let settings = Box::new(settings);

@@ -4,7 +4,8 @@ use crate::feed::console_records::{ConsoleRecords, free_addresses};
 use crate::http::openapi::Operation;
 use crate::http::request::Query;
 use crate::http::routes::Route;
-use crate::http::state::{Api, blocking};
+use crate::http::state::Api;
+use crate::runtime::blocking;
 use axum::Json;
 use axum::extract::State;
 use ops_api::console::{

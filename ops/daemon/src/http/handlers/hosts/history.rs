@@ -6,8 +6,9 @@ use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
 use crate::http::openapi::{CHANGE, Operation};
 use crate::http::routes::Route;
-use crate::http::state::{Api, blocking};
+use crate::http::state::Api;
 use crate::process::{events, targets};
+use crate::runtime::blocking;
 use axum::extract::rejection::{JsonRejection, PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
 use axum::{Extension, Json};
@@ -132,7 +133,7 @@ async fn rollback(
     let mut entry = earlier(&api, &name, revision).await?;
     // An IPv6 part that came later goes, too.
     entry.ipv6.get_or_insert(None);
-    let origin = origin(&api, &caller, label, &format!("as in revision {revision}"));
+    let origin = origin(&caller, label, &format!("as in revision {revision}"));
     let outcome = change(&api, origin, vec![entry], true).await?;
     let (caller, what) = (caller.0, "host rollback");
     tracing::info!(

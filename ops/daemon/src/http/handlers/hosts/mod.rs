@@ -20,6 +20,7 @@ use crate::http::request::Records;
 use crate::http::routes::{CHANGES_BODY_LEN_MAX, Route};
 use crate::http::state::{Api, commit};
 use crate::process::{events, targets};
+use crate::runtime;
 use axum::extract::rejection::{JsonRejection, PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
 use axum::{Extension, Json};
@@ -142,7 +143,7 @@ async fn put(
             entry.name
         )));
     }
-    let outcome = change(&api, origin(&api, &caller, label, ""), vec![entry], true).await?;
+    let outcome = change(&api, origin(&caller, label, ""), vec![entry], true).await?;
     tracing::info!(
         target: targets::API_HOSTS, event = events::ADMIN_CHANGE, caller = caller.0,
         what = "host set", name
@@ -160,7 +161,7 @@ async fn post(
     let Query(query) = query.map_err(|error| bad_request(error.body_text()))?;
     let count = entries.len();
     let name = entries.first().filter(|_| count == 1).map(|entry| entry.name.clone());
-    let origin = origin(&api, &caller, label, "");
+    let origin = origin(&caller, label, "");
     let (Json(mut outcome), what) = match query.remove {
         true => (remove_all(&api, origin, &entries).await?, "hosts remove"),
         false => (change(&api, origin, entries, query.replace).await?, "host import"),
@@ -189,7 +190,7 @@ async fn remove(
     }
     let replaces = replaced(query.version.as_deref(), epoch).unwrap_or(Ok(ReplacedHost::Any))?;
     let removal = HostChange { name: name.as_str().into(), replaces, host: None };
-    let outcome = commit_changes(&api, origin(&api, &caller, label, ""), vec![removal]).await?;
+    let outcome = commit_changes(&api, origin(&caller, label, ""), vec![removal]).await?;
     tracing::info!(
         target: targets::API_HOSTS, event = events::ADMIN_CHANGE, caller = caller.0,
         what = "host remove", name
@@ -206,13 +207,8 @@ pub(crate) struct Origin {
 }
 
 /// Returns the origin of a change that starts now.
-pub(crate) fn origin(
-    api: &Api,
-    caller: &CallerName,
-    label: Option<String>,
-    message: &str,
-) -> Origin {
-    let (caller, at_seconds) = (caller.0.clone(), api.now().seconds());
+pub(crate) fn origin(caller: &CallerName, label: Option<String>, message: &str) -> Origin {
+    let (caller, at_seconds) = (caller.0.clone(), runtime::now().seconds());
     Origin {
         change: Box::new(ConfigChange { caller, at_seconds, message: message.to_owned() }),
         label,

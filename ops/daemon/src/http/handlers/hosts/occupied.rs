@@ -1,6 +1,7 @@
 //! Finds the reserved addresses that other clients still have, or that no client may have.
 
 use crate::http::state::Api;
+use crate::runtime;
 use crate::usage::SCAN_LEN;
 use ops_api::hosts::{OccupiedAddress, OccupiedLease6};
 use ops_api::leases::{Lease, LeaseState};
@@ -16,7 +17,7 @@ use std::fmt::Display;
 
 /// Returns the addresses that the hosts of these committed changes must wait for.
 pub(super) fn addresses(api: &Api, changes: &[HostChange]) -> Vec<OccupiedAddress> {
-    let now = api.now();
+    let now = runtime::now();
     api.backend.read(|view| {
         let settings = &view.globals().settings;
         let (mut index, mut occupied) = (None, Vec::new());
@@ -63,7 +64,7 @@ pub(super) fn unassignable(api: &Api, changes: &[HostChange]) -> Vec<String> {
 pub(super) fn leases6(api: &Api, changes: &[HostChange]) -> Vec<OccupiedLease6> {
     let hosts = changes.iter().filter_map(|change| change.host.as_deref());
     let reserved = hosts.flat_map(|host| host.leases6().map(move |prefix| (host, prefix)));
-    let now = api.now();
+    let now = runtime::now();
     reserved
         .filter_map(|(host, prefix)| api.backend.read(|view| lease6(view, host, prefix, now)))
         .collect()

@@ -12,8 +12,9 @@ use crate::http::handlers::network::{ChangeQuery, Changer};
 use crate::http::openapi::{CHANGE, Operation};
 use crate::http::request::{Body, Path};
 use crate::http::routes::Route;
-use crate::http::state::{Api, blocking};
+use crate::http::state::Api;
 use crate::process::{events, targets};
+use crate::runtime::blocking;
 use crate::usage::SCAN_LEN;
 use axum::Json;
 use ops_api::hosts::CHANGES_LEN_MAX;
@@ -51,7 +52,7 @@ async fn synchronise(
     let Changer { api, caller, label: limit, dry_run, message, brake, .. } = changer.braked();
     ops_config::labels::check(&label).map_err(bad_request)?;
     let message = if message.is_empty() { format!("synchronised {label}") } else { message };
-    let origin = origin(&api, &caller, limit.clone(), &message);
+    let origin = origin(&caller, limit.clone(), &message);
     let planning = api.clone();
     let (parts, mut outcome) =
         blocking(move || plan(&planning, &label, limit.as_deref(), entries)).await?;

@@ -8,6 +8,7 @@ use crate::http::request::Records;
 use crate::http::routes::{CHANGES_BODY_LEN_MAX, Route};
 use crate::http::state::Api;
 use crate::process::{events, targets};
+use crate::runtime;
 use axum::extract::State;
 use axum::{Extension, Json};
 use ops_api::hosts::CHANGES_LEN_MAX;
@@ -41,7 +42,7 @@ async fn post(
 ) -> Result<Json<LeaseImport>, ApiError> {
     let bad_request = |reason| ApiError::BadRequest { reason };
     check_len(records.len())?;
-    let now = api.now();
+    let now = runtime::now();
     let mut left_out = Vec::new();
     let mut leases = Vec::new();
     for (position, record) in records.iter().enumerate() {

@@ -8,6 +8,7 @@ use crate::http::openapi::{CHANGE, Operation};
 use crate::http::request::Records;
 use crate::http::routes::{CHANGES_BODY_LEN_MAX, Route};
 use crate::http::state::Api;
+use crate::runtime;
 use axum::extract::State;
 use axum::{Extension, Json};
 use ops_api::lease_file6::{LeaseImport6, LeaseRecord6, LeaseValues6, LeftOut6};
@@ -41,7 +42,7 @@ async fn post(
     Records { records, .. }: Records<LeaseRecord6>,
 ) -> Result<Json<LeaseImport6>, ApiError> {
     check_len(records.len())?;
-    let (now, mut leases) = (api.now(), Vec::new());
+    let (now, mut leases) = (runtime::now(), Vec::new());
     for (number, record) in (1..).zip(&records) {
         let read = api.backend.read(|view| {
             values(record, view.globals()).map(|values| lease(record, values, view.globals(), now))

@@ -13,8 +13,9 @@ use crate::http::error::ApiError;
 use crate::http::openapi::Operation;
 use crate::http::request::{Path, Query};
 use crate::http::routes::Route;
-use crate::http::state::{Api, blocking};
+use crate::http::state::Api;
 use crate::running_member::View;
+use crate::runtime::{self, blocking};
 use crate::usage::next_space;
 use axum::Json;
 use axum::extract::State;
@@ -126,7 +127,7 @@ async fn list(
         after: parameter("after", query.after, vpn_address)?,
         limit: query.limit,
     };
-    let now = api.now();
+    let now = runtime::now();
     let show =
         move |binding: &Binding, view: &View<'_>| Some(Lease::from_binding(binding, view, now));
     let (items, last) = blocking(move || listing.page(&api.backend, show)).await?;
@@ -139,7 +140,7 @@ async fn show(
     Query(query): Query<VpnQuery>,
 ) -> Result<Json<Lease>, ApiError> {
     let address = meant(&api, &ip, query.vpn)?;
-    let now = api.now();
+    let now = runtime::now();
     let lease = api
         .backend
         .read(|view| view.binding(address).map(|binding| Lease::from_binding(binding, view, now)));

@@ -9,6 +9,7 @@ use crate::http::request::{Body, Path, Query};
 use crate::http::routes::Route;
 use crate::http::state::{Api, commit};
 use crate::process::{events, targets};
+use crate::runtime;
 use axum::Extension;
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -72,7 +73,8 @@ async fn vacate(
     let address = meant(&api, &ip, query.vpn)?;
     check_label(&api, address, label)?;
     let found = api.backend.read(|view| {
-        view.binding(address).map(|it| (Lease::from_binding(it, view, api.now()), vacating(it)))
+        view.binding(address)
+            .map(|it| (Lease::from_binding(it, view, runtime::now()), vacating(it)))
     });
     let (lease, command) = found.ok_or_else(|| no_lease(&api, address))?;
     // The same moment of the log's time may be shown a second apart.

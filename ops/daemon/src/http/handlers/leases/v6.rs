@@ -9,8 +9,9 @@ use crate::http::error::ApiError;
 use crate::http::openapi::{CHANGE, Operation};
 use crate::http::request::{Body, Path, Query};
 use crate::http::routes::Route;
-use crate::http::state::{Api, blocking};
+use crate::http::state::Api;
 use crate::running_member::View;
+use crate::runtime::{self, blocking};
 use crate::usage::next_space;
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -127,7 +128,7 @@ async fn list(
         after: parameter("after", query.after, parse_cursor)?,
         limit: query.limit,
     };
-    let now = api.now();
+    let now = runtime::now();
     let page = move || listing.page(&api.backend, |it, view| Lease6::from_binding(it, view, now));
     let (items, last) = blocking(page).await?;
     Ok(Json(Lease6Page { items, next: last.map(cursor) }))
@@ -196,7 +197,7 @@ pub(super) fn meant(
     let vpn = meant_vpn(api, &name)?;
     api.backend.read(|view| {
         let found = lease_around(view, vpn, prefix)
-            .and_then(|it| Some((it, it.ipv6()?, Lease6::from_binding(it, view, api.now())?)));
+            .and_then(|it| Some((it, it.ipv6()?, Lease6::from_binding(it, view, runtime::now())?)));
         let Some((binding, details, lease)) = found else {
             let place = if name.is_empty() { name } else { format!(" in VPN {name}") };
             return Err(ApiError::NotFound { what: format!("active lease for {ip}{place}") });

@@ -3,7 +3,8 @@
 use super::change::refusal;
 use crate::http::error::ApiError;
 use crate::http::handlers::config::stored_text;
-use crate::http::state::{Api, blocking};
+use crate::http::state::Api;
+use crate::runtime::blocking;
 use ops_config::OptionName;
 use ops_config::edit::{Family, NetworkObjects};
 use replication_ledger::{LedgerView, Octets};

@@ -7,8 +7,9 @@ use crate::http::error::ApiError;
 use crate::http::openapi::Operation;
 use crate::http::request::Query;
 use crate::http::routes::Route;
-use crate::http::state::{Api, blocking};
+use crate::http::state::Api;
 use crate::running_member::View;
+use crate::runtime::{self, blocking};
 use axum::Json;
 use axum::extract::State;
 use ops_api::lease_summary::{ALL_LEASES_PATH, LeaseKind, LeaseSummary, LeaseSummaryPage};
@@ -63,7 +64,7 @@ pub(super) fn route() -> Route {
 }
 
 fn search(api: &Api, query: &AllLeasesSearch) -> Result<LeaseSummaryPage, ApiError> {
-    let (makers, now) = (crate::makers::installed(), api.now());
+    let (makers, now) = (crate::makers::installed(), runtime::now());
     let filter = LeaseFilter {
         makers: &makers,
         terms: super::words(&query.text, &makers)?,

@@ -6,8 +6,9 @@ use crate::http::error::ApiError;
 use crate::http::openapi::Operation;
 use crate::http::request::Query;
 use crate::http::routes::Route;
-use crate::http::state::{Api, blocking};
+use crate::http::state::Api;
 use crate::inventory::cidr::Cidr;
+use crate::runtime::{self, blocking};
 use axum::Json;
 use axum::extract::State;
 use ops_api::lease_summary::LeaseKind;
@@ -93,7 +94,7 @@ fn search(api: &Api, query: &LeaseSearch) -> Result<FoundLeasePage, ApiError> {
         prefix_pool: None,
         only_active: query.active,
     };
-    let (sort, now) = (query.sort.map(LeaseSort::from), api.now());
+    let (sort, now) = (query.sort.map(LeaseSort::from), runtime::now());
     let scan = LeaseScan { filter, sort, is_descending: query.descending, needs_exact_total: true };
     let page = scan.page(api, query.after.as_deref(), query.limit, |binding, view| {
         found(binding, view, &makers, now)

@@ -5,9 +5,10 @@ use crate::http::handlers::cluster;
 use crate::http::openapi::Operation;
 use crate::http::request::Query;
 use crate::http::routes::Route;
-use crate::http::state::{Api, blocking};
+use crate::http::state::Api;
 use crate::inventory::AGE_MAX;
 use crate::inventory::links::{self, LinkedRelay};
+use crate::runtime::{self, blocking};
 use axum::Json;
 use axum::extract::State;
 use ops_api::cluster::Cluster;
@@ -88,7 +89,7 @@ fn search(api: &Api, query: &RelaySearch) -> Result<RelayAgents, ApiError> {
 
 fn read(api: &Api, cluster: &Cluster) -> Vec<LinkedRelay> {
     let relays = api.coverage.relays(cluster, &api.backend, true);
-    let subnets = api.inventory.utilization(&api.backend, api.now().seconds());
+    let subnets = api.inventory.utilization(&api.backend, runtime::now().seconds());
     links::attach(relays, &subnets, &api.inventory.lease_counts(&api.backend))
 }
 

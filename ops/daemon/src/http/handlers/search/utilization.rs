@@ -4,9 +4,10 @@ use crate::http::error::ApiError;
 use crate::http::openapi::Operation;
 use crate::http::request::Query;
 use crate::http::routes::Route;
-use crate::http::state::{Api, blocking};
+use crate::http::state::Api;
 use crate::inventory::cidr::Cidr;
 use crate::inventory::utilization::{Entry, EntryId};
+use crate::runtime::{self, blocking};
 use axum::Json;
 use axum::extract::State;
 use ops_api::tokens::Permission::Read;
@@ -120,7 +121,7 @@ pub(super) fn trend_route() -> Route {
 }
 
 fn trend(api: &Api, id: EntryId) -> Result<UtilizationTrend, ApiError> {
-    let snapshot = api.inventory.utilization(&api.backend, api.now().seconds());
+    let snapshot = api.inventory.utilization(&api.backend, runtime::now().seconds());
     let entry = snapshot.entries.iter().find(|entry| entry.id == id);
     let entry =
         entry.ok_or_else(|| ApiError::NotFound { what: format!("subnet {}", id.prefix) })?;
@@ -139,7 +140,7 @@ fn search(api: &Api, query: &UtilizationSearch) -> Result<UtilizationPage, ApiEr
             && query.contains.is_none_or(|address| entry.id.prefix.contains(address))
             && terms.iter().all(|term| has(entry, term))
     };
-    let snapshot = api.inventory.utilization(&api.backend, api.now().seconds());
+    let snapshot = api.inventory.utilization(&api.backend, runtime::now().seconds());
     let mut ranking = super::ranking(query.after.as_deref(), query.descending, query.limit)?;
     let mut key = Vec::new();
     for entry in snapshot.entries.iter().filter(is_wanted) {

@@ -1,10 +1,10 @@
 //! Reads the tokens and all certificates again after SIGHUP. If one of them has a problem, none is
 //! replaced. A change of member.toml needs a restart, which the log then says.
 
-use super::{events, targets};
 use crate::config_source::ConfigSource;
 use crate::error::{ServeError, chain};
 use crate::http::auth::token_store::TokenStore;
+use crate::process::{events, targets};
 use crate::tls::certificates::Certificates;
 use crate::tls::pem;
 use ops_config::MemberConfig;

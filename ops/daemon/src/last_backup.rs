@@ -37,7 +37,7 @@ pub(crate) fn record(data_dir: &Path, kind: BackupKind, seconds: u64) -> io::Res
 }
 
 /// Sets the gauges from the files. A kind without a backup has the value 0.
-pub(super) fn show(data_dir: &Path) {
+pub(crate) fn show(data_dir: &Path) {
     for kind in KINDS {
         let seconds = read(data_dir, kind).unwrap_or(0);
         gauge!("leasehold_backup_last_success_timestamp_seconds", "kind" => label(kind))
