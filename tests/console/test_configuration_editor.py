@@ -4,6 +4,7 @@ import random
 
 import pytest
 from harness import HOSTILE, NAK, until
+from harness.browser import DESKTOP, PHONE
 
 EDITOR = "network.toml"
 
@@ -39,6 +40,49 @@ def test_an_error_leads_to_its_line(editor):
     editor.press("Line 7")
     assert cursor_line(editor) == "vlam = 204"
     editor.check("configuration-error")
+
+
+def test_syntax_is_highlighted(editor):
+    lines = ["[[subnet]] # Lab", 'name = "a # b"', "vlan = 7", 'note = """', "x = 1", '"""', f"# {HOSTILE}"]
+    editor.fill(EDITOR, "\n".join(lines))
+    assert {kind: editor.texts(f".toml-{kind}") for kind in ("table", "key", "string", "literal", "comment")} == {
+        "table": ["[[subnet]]"],
+        "key": ["name", "vlan", "note"],
+        "string": ['"a # b"', '"""', "x = 1", '"""'],
+        "literal": ["7"],
+        "comment": ["# Lab", f"# {HOSTILE}"],
+    }
+    editor.check("configuration-highlighted")
+
+
+def test_highlighting_preserves_any_text(editor):
+    generator = random.Random(1)
+    pieces = [*"\"'\\#=[]. \ta1é\u2028", '"""', "'''"]
+    lines = ["".join(generator.choices(pieces, k=generator.randrange(12))) for _ in range(2000)]
+    source = """const { tokenize } = await load('lib/toml.js');
+        return arguments[0].map((line) => tokenize(line, arguments[1]).tokens.map(({ text }) => text).join(''))"""
+    for open_string in ("", '"""', "'''"):
+        assert editor.script(source, lines, open_string) == lines
+
+
+@pytest.mark.parametrize("width", [PHONE, DESKTOP])
+def test_long_lines_wrap_in_step_with_their_highlighting(editor, width):
+    editor.resize(width)
+    long_lines = f"# {'x' * 300}\n\n#\t{'長い 行 ' * 40}\n" + f"# {'10.24.0.1-10.24.0.9, ' * 12}\n" * 200
+    replace(editor, "[options]", f"{long_lines}[options]")
+    replace(editor, "vlan = 204", "vlam = 204")
+    editor.press("Line 210")
+    assert cursor_line(editor) == "vlam = 204"
+    layout = editor.script("""
+        const area = document.getElementById('text-editor');
+        const [copy, error] = ['.highlighted', '.highlighted .critical'].map((it) => document.querySelector(it));
+        const [outer, inner] = [area, error].map((it) => it.getBoundingClientRect());
+        return {
+            overflow: area.scrollWidth - area.clientWidth,
+            drift: [area.scrollHeight - copy.scrollHeight, area.scrollTop - copy.scrollTop],
+            error: outer.top < inner.top && inner.bottom < outer.bottom && error.textContent,
+        }""")
+    assert layout == {"overflow": 0, "drift": [0, 0], "error": "vlam = 204\n"}
 
 
 def test_a_change_that_ends_leases_needs_confirmation(editor, own_site):

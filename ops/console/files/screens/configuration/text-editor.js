@@ -1,41 +1,15 @@
-// A text area with line numbers and marked lines. Only the numbers in view are drawn.
+// A transparent text area on top of a highlighted copy of its text. Both wrap long lines.
 
 import { select, valueOf } from "../../components/form.js";
 import { splitLines } from "../../lib/diff.js";
-import { h, svg } from "../../lib/dom.js";
+import { h } from "../../lib/dom.js";
 import { number } from "../../lib/format.js";
+import { highlight, offsetOfLine, splitBlocks } from "./highlight.js";
 
 const ID = "text-editor";
-const LINE_HEIGHT = 20;
-const PADDING = 8;
-const GUTTER_WIDTH = 52;
-const LINES_ABOVE_CURSOR = 4;
+const PIXELS_ABOVE_CURSOR = 88;
 /** A text area lays out all of its lines on each keystroke, so a long file is shown in parts. */
 const PART_LINES = 2000;
-
-/**
- * @param {{from: number, to: number}} range the numbers of the text area's first and last lines
- * @param {number} scrolled in pixels
- * @param {number[]} errorLines
- */
-function gutter({ from, to }, scrolled, errorLines) {
-  /** @param {number} line */
-  const topOf = (line) => PADDING + (line - from) * LINE_HEIGHT - scrolled;
-  const first = from + Math.max(0, Math.floor(scrolled / LINE_HEIGHT) - 1);
-  const length = Math.min(to - first + 1, Math.ceil(innerHeight / LINE_HEIGHT));
-  const lines = Array.from({ length }, (_, index) => first + index).map((line) => {
-    const hasError = errorLines.includes(line);
-    const mark = hasError && svg("rect", { y: topOf(line), width: "100%", height: LINE_HEIGHT });
-    const number = svg(
-      "text",
-      { x: GUTTER_WIDTH - PADDING, y: topOf(line) + LINE_HEIGHT / 2 },
-      line,
-    );
-    return svg("g", { class: hasError && "critical" }, mark, number);
-  });
-  const background = svg("rect", { class: "neutral", width: GUTTER_WIDTH, height: "100%" });
-  return svg("svg", { "aria-hidden": "true" }, background, lines);
-}
 
 export class TextEditor {
   /** The index of the part that is shown, or "all". */
@@ -45,6 +19,8 @@ export class TextEditor {
   /** Changes whenever the text area must be filled again. */
   #key = 0;
   #text = "";
+  /** @type {import("./highlight.js").Block[]} */
+  #blocks = [];
   #lineCount = 0;
   #view;
   #onEdit;
@@ -72,9 +48,17 @@ export class TextEditor {
       part === "all" ? [0, lines.length] : [index * PART_LINES, (index + 1) * PART_LINES];
     this.#part = part === "all" ? part : String(index);
     this.#hidden = { before: lines.slice(0, start), after: lines.slice(end) };
-    this.#text = lines.slice(start, end).join("\n");
-    this.#lineCount = lines.length;
+    this.#setShownText(lines.slice(start, end).join("\n"));
     this.#key++;
+  }
+
+  /** @param {string} text */
+  #setShownText(text) {
+    const { before, after } = this.#hidden;
+    const lines = splitLines(text);
+    this.#text = text;
+    this.#blocks = splitBlocks(lines, before);
+    this.#lineCount = before.length + lines.length + after.length;
   }
 
   /** @param {string} text the whole file */
@@ -84,10 +68,14 @@ export class TextEditor {
 
   /** @param {Event} event */
   #onInput(event) {
-    this.#text = valueOf(event);
-    const lines = this.#lines;
-    this.#lineCount = lines.length;
-    this.#onEdit(lines.join("\n"));
+    this.#setShownText(valueOf(event));
+    this.#onEdit(this.#lines.join("\n"));
+  }
+
+  /** @param {Element} area */
+  #follow(area) {
+    area.previousElementSibling?.scrollTo(0, area.scrollTop);
+    this.#view.redraw();
   }
 
   get #range() {
@@ -101,12 +89,14 @@ export class TextEditor {
       this.#fill(this.#lines, String(Math.floor((line - 1) / PART_LINES)));
     this.#view.redraw();
     const area = document.getElementById(ID);
-    if (!(area instanceof HTMLTextAreaElement)) return;
-    const above = line - this.#range.from;
+    const copy = area?.previousElementSibling;
+    if (!(area instanceof HTMLTextAreaElement) || !copy) return;
+    const above = Math.min(line, this.#lineCount) - this.#range.from;
     const offset = area.value.split("\n", above).reduce((sum, text) => sum + text.length + 1, 0);
     area.setSelectionRange(offset, offset);
     area.focus();
-    area.scrollTo(0, (above - LINES_ABOVE_CURSOR) * LINE_HEIGHT);
+    area.scrollTop = offsetOfLine(copy, above, this.#view.redraw) - PIXELS_ABOVE_CURSOR;
+    this.#follow(area);
   }
 
   partPicker() {
@@ -134,20 +124,22 @@ export class TextEditor {
   render({ label, errorLines, readonly }) {
     const area = h("textarea", {
       id: ID,
-      "data-key": this.#key,
       "aria-label": label,
       "aria-invalid": errorLines.length > 0 && "true",
-      wrap: "off",
       spellcheck: "false",
       autocapitalize: "off",
       readonly,
       oninput: (event) => this.#onInput(event),
-      onscroll: this.#view.redraw,
+      onscroll: ({ currentTarget }) => this.#follow(/** @type {Element} */ (currentTarget)),
     });
-    const existing = document.querySelector(`#${ID}[data-key="${this.#key}"]`);
+    const existing = document.querySelector(`.text-editor[data-key="${this.#key}"] .highlighted`);
     // The text can be megabytes long, so skip it if the redraw keeps the existing element.
     if (!existing) area.value = this.#text;
-    const numbers = gutter(this.#range, existing?.scrollTop ?? 0, errorLines);
-    return h("div", { class: "text-editor" }, numbers, area);
+    return h(
+      "div",
+      { class: "text-editor", "data-key": this.#key },
+      highlight(this.#blocks, errorLines, existing),
+      area,
+    );
   }
 }
