@@ -6,6 +6,7 @@ import time
 
 import pytest
 from harness import ACK, HOSTILE, NAK, until
+from harness.browser import PHONE
 
 KINDS = ["ipv4", "ipv6", "prefix"]
 
@@ -32,6 +33,21 @@ def test_one_list_has_both_families(browser, own_site):
     until(lambda: browser.column("Leases", "Address") == expected, "the leases of the router")
     browser.choose("Type", "Prefixes")
     until(lambda: browser.column("Leases", "Address") == [router6.prefix], "only the prefix")
+
+
+def test_a_phone_shows_whole_hostnames_and_only_unusual_states(console, site):
+    hostname = "meeting-room-display-third-floor-east-wing"
+    active, released = (site.client(hostname=f"{hostname}-{number}").lease() for number in (1, 2))
+    released.release()
+    until(lambda: stored(site, released.address)["state"] != "active", "the release")
+    console.resize(PHONE)
+    console.open(f"leases?state=all&sort=hostname&search={hostname}")
+    assert console.texts("#view th") == ["Address", "Hostname"]
+    first, second = console.texts("#view .lease-address")
+    assert first == active.address
+    assert second in (f"{released.address} Released", f"{released.address} Free")
+    assert console.texts(".hostname") == [f"{hostname}-1", f"{hostname}-2"]
+    assert not console.query("overflowing", ".hostname, .table")
 
 
 def test_a_long_list_is_paged_sorted_and_exported(browser, own_site):

@@ -75,6 +75,10 @@ globalThis.harness ??= (() => {
     table,
     violations,
     texts: (selector) => visible(selector).map(textOf),
+    overflowing: (selector) =>
+      visible(selector)
+        .filter((element) => element.scrollWidth > element.clientWidth)
+        .map(textOf),
     controls: (scope) =>
       visible(`:is(${scope}) :is(${SELECTORS.any})`).map((element) => namesOf(element)[0]),
     focused: () => namesOf(document.activeElement)[0],

@@ -3,7 +3,7 @@ import { LocalList } from "../../components/local-list.js";
 import { emptyState } from "../../components/states.js";
 import { mono, timestamp } from "../../components/text.js";
 import { dateTime, isoTime, zoneName, zonedTime } from "../../lib/time.js";
-import { addressCell, clipped, searchLink, stateBadge } from "../leases/columns.js";
+import { addressCell, clipped, hostnameCell, searchLink, stateBadge } from "../leases/columns.js";
 import { clientId } from "../leases/model.js";
 import { recordKey } from "./records.js";
 
@@ -30,12 +30,7 @@ const COLUMNS = [
     value: ({ end }) => end && isoTime(end),
     cell: ({ end }) => (end ? exactTime(end) : stateBadge("active")),
   },
-  {
-    title: "Hostname",
-    sort: "hostname",
-    value: ({ hostname }) => hostname,
-    cell: ({ hostname }) => clipped(hostname),
-  },
+  { title: "Hostname", sort: "hostname", value: ({ hostname }) => hostname, cell: hostnameCell },
   {
     title: "MAC or DUID",
     sort: "client",

@@ -34,6 +34,12 @@ export const clipped = (text, content = text) =>
   text && h("div", { class: "clipped", title: text }, content);
 
 /**
+ * Hostnames often differ only at the end, so they wrap instead of being clipped.
+ * @param {{hostname?: string | null}} client
+ */
+export const hostnameCell = ({ hostname }) => hostname && h("div", { class: "hostname" }, hostname);
+
+/**
  * Lets an IPv6 address wrap between its groups.
  * @param {string} address
  */
@@ -44,14 +50,18 @@ const wrappable = (address) =>
     address.split(/(?<=:)(?!:)/).map((group) => [group, h("wbr")]),
   );
 
-/** @param {Pick<LeaseRow, "address" | "vpn" | "reserved">} lease */
-export const addressCell = ({ address, vpn, reserved }) =>
+/**
+ * @param {Pick<LeaseRow, "address" | "vpn" | "reserved">} lease
+ * @param {Child} [extra]
+ */
+export const addressCell = ({ address, vpn, reserved }, extra) =>
   h(
     "div",
     { class: "lease-address" },
     link(leaseHref(address, vpn), wrappable(address)),
     vpnTag(vpn),
     reserved && tag("Reserved"),
+    extra,
   );
 
 /** @param {Pick<LeaseRow, "subnet" | "subnet_name" | "vpn">} lease */
@@ -63,7 +73,12 @@ const ADDRESS = {
   title: "Address",
   sort: "address",
   value: (lease) => lease.address,
-  cell: addressCell,
+  // Narrow screens have no State column, so they mark the exceptions here.
+  cell: (lease) =>
+    addressCell(
+      lease,
+      !isActive(lease) && h("span", { class: "narrow-only" }, stateBadge(lease.state)),
+    ),
 };
 
 /** @type {Column} */
@@ -71,7 +86,7 @@ const HOSTNAME = {
   title: "Hostname",
   sort: "hostname",
   value: (lease) => lease.hostname,
-  cell: (lease) => clipped(lease.hostname),
+  cell: hostnameCell,
 };
 
 /** @type {Column} */
@@ -104,6 +119,7 @@ export const SUBNET = {
 const STATE = {
   title: "State",
   sort: "state",
+  optional: true,
   value: (lease) => lease.state,
   cell: (lease) => stateBadge(lease.state),
 };
