@@ -75,7 +75,7 @@ def test_add_and_remove_a_dual_stack_class(admin, own_site):
     admin.fill("Match expression", "not known")
     admin.choose("Order", "Before blocked")
     admin.fill("Add DHCPv4 option", "domain-name", enter=True)
-    assert admin.focused == "domain-name (15)"
+    assert admin.focused == "Domain name"
     admin.keys("voice.example")
     admin.fill("Add DHCPv6 option", "dns-servers", enter=True)
     admin.keys("2001:db8::53")

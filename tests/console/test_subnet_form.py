@@ -27,7 +27,8 @@ def test_add_ipv4_subnet(admin, own_site):
     admin.fill("Pools", "10.30.0.50 - 10.30.0.99")
     admin.fill("Prefix", "10.30.0.0/24")
     admin.fill("Name", "Lab")
-    admin.see(HARMLESS)
+    assert admin.value("Default gateway") == "10.30.0.1"
+    admin.see("Option 3, routers", HARMLESS)
     admin.check("subnet-add")
     save(admin, "Add subnet")
     assert admin.steps == 6
@@ -41,7 +42,7 @@ def test_form_follows_the_family_of_the_prefix(admin, own_site):
     admin.fill("Lease time", "1h")
     admin.fill("Prefix", "2001:DB8:31::/64")
     admin.fill("Prefix pools", "homes")
-    admin.fill("dns-servers (23)", "2001:db8::53")
+    admin.fill("DNS servers", "2001:db8::53")
     admin.fill("Valid lifetime", "2d")
     save(admin, "Add subnet")
     added = own_site.get("/v1/subnets6/2001:db8:31::")
@@ -68,7 +69,7 @@ def test_first_configuration(browser, empty, prefix, path):
 def test_edit_in_a_vpn_takes_four_steps(admin, own_site):
     admin.open("dashboard")
     admin.press("Subnets", "Edit Guests")
-    admin.fill("domain-name-servers (6)", "10.99.0.2 10.99.0.3")
+    admin.fill("DNS servers", "10.99.0.2 10.99.0.3")
     save(admin)
     assert admin.steps == 4
     options = own_site.get("/v1/subnets/Guests", vpn="guests")["options"]
@@ -79,10 +80,18 @@ def test_any_option_takes_four_steps(admin, own_site):
     admin.open("dashboard")
     admin.press("Library")
     admin.fill("Add option", "interface-mtu", enter=True)
-    admin.fill("interface-mtu (26)", "1400")
+    admin.fill("Interface MTU", "1400")
     save(admin)
     assert admin.steps == 4
     assert own_site.get("/v1/subnets/Library")["options"]["interface-mtu"] == 1400
+
+
+@pytest.mark.parametrize("path", ["/v1/option-names", "/v1/option-names6"])
+def test_option_labels_are_distinct(admin, own_site, path):
+    names = [option["name"] for option in own_site.get(path)["items"]]
+    admin.open("subnets")
+    labels = admin.script("return arguments[0].map((await load('lib/option-labels.js')).optionLabel)", names)
+    assert len(set(labels)) == len(names)
 
 
 def test_extend_a_full_pool_from_its_alert(admin, own_site):

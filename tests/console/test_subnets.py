@@ -49,7 +49,7 @@ def test_ipv4_details_are_two_steps_away(admin, own_site):
     admin.press("Subnets", "Library")
     admin.see("4 of 219 addresses", "Leased 4", "Reserved 1", "printer-4", "scanner", "Since ")
     sources = {row["Option"]: row["Source"] for row in admin.rows("Options")}
-    assert sources == {"domain-name-servers": "Global", "routers": "Subnet"}
+    assert sources == {"DNS servers": "Global", "Default gateway": "Subnet"}
     admin.check("subnet")
     admin.press("Table")
     assert admin.rows("Address ranges")[0] == {"Range": "10.24.4.0 – 10.24.4.8", "State": "Not in a pool"}

@@ -2,6 +2,7 @@
 
 import { api } from "../lib/api.js";
 import { byId, h } from "../lib/dom.js";
+import { optionLabel } from "../lib/option-labels.js";
 import { optionHint, optionText, parseOption } from "../lib/option-values.js";
 import { fieldGrid, inputField } from "./form.js";
 import { whenLoaded } from "./states.js";
@@ -32,6 +33,17 @@ export async function loadOptionCatalog(family, signal) {
 }
 
 /** @typedef {Awaited<ReturnType<typeof loadOptionCatalog>>} OptionCatalog */
+
+/**
+ * Accepts the label of an option in place of its name.
+ * @param {string} text
+ * @param {OptionCatalog} [catalog]
+ */
+export function optionNameOf(text, catalog) {
+  if (!catalog || catalog.definitions.has(text)) return text;
+  const names = [...catalog.definitions.keys()];
+  return names.find((name) => optionLabel(name).toLowerCase() === text.toLowerCase()) ?? text;
+}
 
 /** Create it once per visit, call `render` inside a form, and `read` with that form's data. */
 export class OptionEditor {
@@ -68,7 +80,7 @@ export class OptionEditor {
   #add(event) {
     event.preventDefault();
     const input = /** @type {HTMLInputElement} */ (event.currentTarget);
-    const name = input.value.trim();
+    const name = optionNameOf(input.value.trim(), this.#catalog.data);
     if (!name) return;
     input.value = "";
     this.#added.add(name);
@@ -83,10 +95,11 @@ export class OptionEditor {
    */
   #valueField(name, value, { definitions, globals }) {
     const definition = definitions.get(name);
-    return inputField(definition ? `${name} (${definition.code})` : name, {
+    return inputField(definition ? optionLabel(name) : name, {
       id: this.#fieldName(name),
       name: this.#fieldName(name),
       value: optionText(value),
+      hint: definition && `Option ${definition.code}, ${name}`,
       placeholder: globals.has(name)
         ? `Global: ${optionText(globals.get(name))}`
         : optionHint(definition),
@@ -147,7 +160,7 @@ export class OptionEditor {
  */
 export function optionSuggestions(id, { definitions }) {
   const choices = [...definitions.values()].map(({ name, code }) =>
-    h("option", { value: name }, `${name} (${code})`),
+    h("option", { value: name }, `${optionLabel(name)} (${code})`),
   );
   return h("datalist", { id }, choices);
 }

@@ -5,10 +5,12 @@ import { card } from "../../components/layout.js";
 import {
   OPTION_FAMILIES,
   loadOptionCatalog,
+  optionNameOf,
   optionSuggestions,
 } from "../../components/option-editor.js";
 import { whenLoaded } from "../../components/states.js";
 import { ApiError, api } from "../../lib/api.js";
+import { optionLabel } from "../../lib/option-labels.js";
 import { optionHint, optionText, parseOption } from "../../lib/option-values.js";
 import { etagOf } from "./changes.js";
 import { EntryForm } from "./entry-form.js";
@@ -53,7 +55,7 @@ async function precondition(family, name, base, { dry_run }) {
 function fields(initial, mine, catalog) {
   const definition = catalog.definitions.get(mine.name);
   const hint = definition
-    ? `Option ${definition.code}. ${optionHint(definition)}`
+    ? `${optionLabel(definition.name)}, option ${definition.code}. ${optionHint(definition)}`
     : "Text, or JSON for a structured value.";
   return [
     inputField("Name", {
@@ -80,7 +82,7 @@ function fields(initial, mine, catalog) {
  * @param {OptionCatalog} [catalog]
  */
 function read(data, initial, catalog) {
-  const [name, text] = [textOf(data, "name"), textOf(data, "value")];
+  const [name, text] = [optionNameOf(textOf(data, "name"), catalog), textOf(data, "value")];
   if (data.get("value") === optionText(initial.value)) return { ...initial, name };
   return { name, value: parseOption(text, catalog?.definitions.get(name), initial.value) };
 }

@@ -6,6 +6,7 @@ import { OPTION_FAMILIES, loadOptionCatalog } from "../../components/option-edit
 import { emptyState, whenLoaded } from "../../components/states.js";
 import { table } from "../../components/table.js";
 import { lines, link, mono } from "../../components/text.js";
+import { optionLabel } from "../../lib/option-labels.js";
 import { optionText } from "../../lib/option-values.js";
 import { may } from "../../lib/session.js";
 import { tabHref } from "./links.js";
@@ -31,6 +32,7 @@ function optionTable(family, { definitions, globals }) {
         cell: ([name]) =>
           may("network") ? link(tabHref("options", { family, option: name }), name) : name,
       },
+      { title: "Description", optional: true, value: ([name]) => optionLabel(name) },
       { title: "Code", optional: true, value: ([name]) => definitions.get(name)?.code },
       { title: "Value", cell: ([, value]) => lines([value].flat().map(optionText).map(mono)) },
     ],

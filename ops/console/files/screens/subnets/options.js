@@ -2,13 +2,18 @@
 
 import { valueOf } from "../../components/form.js";
 import { card } from "../../components/layout.js";
-import { loadOptionCatalog, optionSuggestions } from "../../components/option-editor.js";
+import {
+  loadOptionCatalog,
+  optionNameOf,
+  optionSuggestions,
+} from "../../components/option-editor.js";
 import { emptyState, whenLoaded } from "../../components/states.js";
 import { table } from "../../components/table.js";
 import { mono, tag } from "../../components/text.js";
 import { h } from "../../lib/dom.js";
 import { capitalize } from "../../lib/format.js";
 import { navigate } from "../../lib/location.js";
+import { optionLabel } from "../../lib/option-labels.js";
 import { optionText } from "../../lib/option-values.js";
 import { KINDS, editHref, mayEdit } from "./kinds.js";
 
@@ -26,7 +31,7 @@ function optionTable({ kind }, { options = {}, network, when, pool }, { definiti
   const list = table(rows, {
     label: "Options",
     columns: [
-      { title: "Option", value: ([name]) => name },
+      { title: "Option", cell: ([name]) => h("span", { title: name }, optionLabel(name)) },
       { title: "Code", optional: true, value: ([name]) => definitions.get(name)?.code },
       { title: "Value", cell: ([, value]) => mono(optionText(value)) },
       { title: "Source", cell: ([name]) => tag(name in options ? source : "Global") },
@@ -52,7 +57,7 @@ function optionPicker(subnet, catalog) {
     "aria-label": "Add option",
     placeholder: "Add option",
     onchange(event) {
-      const name = valueOf(event).trim();
+      const name = optionNameOf(valueOf(event).trim(), catalog);
       if (name) navigate(editHref(subnet, name));
     },
   });
