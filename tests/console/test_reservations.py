@@ -45,6 +45,7 @@ def test_one_form_covers_both_families(site, console):
     console.fill("Name", "branch")
     console.fill("MAC address", client.mac)
     console.fill("IPv4 address", "10.24.4.11")
+    console.press("DUID and delegated prefix", "DHCPv4 options", "DHCPv6 options")
     console.fill("Delegated prefix", "2001:db8:911::/48")
     console.fill("Add DHCPv6 option", "aftr-name", enter=True)
     console.fill("AFTR name", "aftr.example.net")
@@ -58,6 +59,23 @@ def test_one_form_covers_both_families(site, console):
     assert socket.inet_ntoa(client.options[42]) == "10.24.0.123"
     until(lambda: client6.lease().prefix == "2001:db8:911::/48", "the reserved prefix")
     assert stored(site, "branch")["ipv6"]["options"] == {"aftr-name": "aftr.example.net"}
+
+
+def test_form_starts_with_the_common_fields_and_opens_sections_that_matter(site, console):
+    common = ["Name", "MAC address", "IPv4 address", "IPv6 address"]
+    console.allow(400)
+    console.open("reservation")
+    assert console.texts(".field label") == common
+    console.check("reservation-add")
+    console.fill("Name", "sections")
+    console.press("DUID and delegated prefix")
+    console.fill("DUID", "wrong")
+    console.press("DUID and delegated prefix", "Save")
+    assert console.find("DUID").get_attribute("aria-invalid") == "true"
+
+    add(site, "annotated", mac=site.client().mac, note="Room 12")
+    console.open("reservation?name=annotated")
+    assert console.texts(".field label") == [*common, "Note", "Labels"]
 
 
 def test_editing_keeps_other_settings_and_can_clear_ipv6(site, console):
@@ -81,6 +99,7 @@ def test_concurrent_change_is_shown_before_saving(site, console, name, theirs, c
     console.allow(412)
     console.open(f"reservation?name={name}")
     site.put(f"/v1/hosts/{name}", stored(site, name) | theirs)
+    console.press("Note and labels")
     console.fill("Note", "mine", enter=True)
     console.see("someone else changed", "none → theirs")
     console.press(choice)

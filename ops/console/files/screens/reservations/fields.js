@@ -1,7 +1,7 @@
 // The fields of the reservation form.
 
 import { checkbox, fieldGrid, inputField, textAreaField, textOf } from "../../components/form.js";
-import { card, columns } from "../../components/layout.js";
+import { card, stack } from "../../components/layout.js";
 import { OptionEditor } from "../../components/option-editor.js";
 import { h } from "../../lib/dom.js";
 import { session } from "../../lib/session.js";
@@ -13,10 +13,21 @@ import { SETTINGS, isUnset, withText } from "./settings.js";
 
 /** @satisfies {Record<string, Key[]>} */
 const GROUPS = {
-  client: ["name", "mac", "duid", "remote-id", "note", "labels"],
-  matching: ["client-id", "circuit-id", "subscriber-id", "relay-id", "subnet", "subnet6", "vpn"],
-  addresses: ["address", "address6", "prefix", "hostname", "lease", "lease6", "classes"],
+  main: ["name", "mac", "address", "address6"],
+  dhcp6: ["duid", "prefix"],
+  matching: [
+    "client-id",
+    "circuit-id",
+    "remote-id",
+    "subscriber-id",
+    "relay-id",
+    "subnet",
+    "subnet6",
+    "vpn",
+  ],
+  assignment: ["hostname", "lease", "lease6", "classes"],
   boot: ["boot.file", "boot.script", "boot.next_server", "boot.server_name"],
+  description: ["note", "labels"],
 };
 
 const INHERITED = { placeholder: "Inherited" };
@@ -70,6 +81,14 @@ function settingField(key, host) {
   return textAreaField(label, { ...options, rows: value.split("\n").length });
 }
 
+/**
+ * @param {string} title
+ * @param {boolean} open initially
+ * @param {Child} content
+ */
+const section = (title, open, content) =>
+  h("details", { open }, h("summary", {}, title), stack(content));
+
 export class HostFields {
   #options4;
   #options6;
@@ -84,24 +103,38 @@ export class HostFields {
   render(host) {
     /** @param {Key[]} keys */
     const grid = (keys) => fieldGrid(keys.map((key) => settingField(key, host)));
-    const open =
-      Boolean(session.label) || GROUPS.matching.some((key) => !isUnset(SETTINGS[key].read(host)));
-    const summary = h("summary", {}, "Other identifiers, subnet and VPN");
+    /** @param {Key[]} keys */
+    const hasValues = (keys) => keys.some((key) => !isUnset(SETTINGS[key].read(host)));
+    /**
+     * @param {string} title
+     * @param {Key[]} keys
+     */
+    const group = (title, keys, open = hasValues(keys)) => section(title, open, grid(keys));
     const blocked = checkbox("Block this client: revoke its leases and assign no address", {
       name: "blocked",
       checked: host.blocked,
     });
+    // A token with a label must restrict its reservations to a subnet.
+    const showMatching = Boolean(session.label) || hasValues(GROUPS.matching);
     return [
+      card({ title: "Client" }, grid(GROUPS.main), blocked),
       card(
-        { title: "Client" },
-        grid(GROUPS.client),
-        h("details", { open }, summary, grid(GROUPS.matching)),
-      ),
-      card({ title: "Assignment" }, grid(GROUPS.addresses), blocked),
-      card({ title: "Network boot" }, grid(GROUPS.boot)),
-      columns(
-        card({ title: SETTINGS.options.label }, this.#options4.render(host.options)),
-        card({ title: SETTINGS.options6.label }, this.#options6.render(host.ipv6?.options)),
+        { title: "More settings" },
+        group("DUID and delegated prefix", GROUPS.dhcp6),
+        group("Other identifiers, subnet and VPN", GROUPS.matching, showMatching),
+        group("Hostname, lease times and classes", GROUPS.assignment),
+        section(
+          SETTINGS.options.label,
+          hasValues(["options"]),
+          this.#options4.render(host.options),
+        ),
+        section(
+          SETTINGS.options6.label,
+          hasValues(["options6"]),
+          this.#options6.render(host.ipv6?.options),
+        ),
+        group("Network boot", GROUPS.boot),
+        group("Note and labels", GROUPS.description),
       ),
     ];
   }

@@ -52,6 +52,8 @@ export class HostForm {
   #showFooter(failure) {
     this.#failure = failure;
     this.#view.redraw();
+    for (const section of byId(FORM_ID).querySelectorAll("details:has([aria-invalid])"))
+      section.toggleAttribute("open", true);
     byId(FOOTER_ID).focus();
   }
 
