@@ -214,6 +214,12 @@ pub(crate) const PARTS: &[Part] = &[
         ..SYSTEM
     },
     Part {
+        name: "status",
+        about: "status, can-stop and the metrics agree with what clients get",
+        steps: &[Script("status", "tests/status/run.py --scenarios --count 16")],
+        ..SYSTEM
+    },
+    Part {
         name: "scripts",
         about: "lease scripts under dnsmasq, Kea and Leasehold; netbox-sync.py with a mock NetBox",
         steps: &[
@@ -371,6 +377,13 @@ pub(crate) const PARTS: &[Part] = &[
         about: "all fault scenarios with their time limits: 50 kills, long partitions, hung disks",
         setup: FULL_SIZE,
         steps: &[Rust(Suite("availability"), "")],
+        ..LONG_AS_ROOT
+    },
+    Part {
+        name: "status",
+        about: "the claims of status and can-stop in 300 generated states (STATUS_SEED)",
+        steps: &[Script("status", "tests/status/run.py --count 300 --seed ${STATUS_SEED:-1}")],
+        profile: "dev",
         ..LONG_AS_ROOT
     },
     Part {

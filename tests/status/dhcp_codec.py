@@ -1,0 +1,1 @@
+../harness/dhcp_codec.py
