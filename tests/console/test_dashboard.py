@@ -58,13 +58,26 @@ def test_chart_on_a_witness_shows_the_traffic_of_the_servers(browser, cluster):
             client.renew()
         browser.script("document.querySelector('.chart [tabindex]')?.focus()")
         browser.keys(Keys.RIGHT)
-        rates = re.findall(r"DHCPv[46] ?([\d.]+) /s", browser.text(".tooltip"))
+        rates = re.findall(r"DHCPv[46] ?([\d.]+) /(?:s|min)", browser.text(".tooltip"))
         return len(rates) == 2 and all(map(float, rates))
 
     until(newest_point_has_both_families, "rates for DHCPv4 and DHCPv6")
     browser.see("Since ")
     assert re.fullmatch(r"[\d.,]+ ms", browser.fact("ACK latency, p99"))
     browser.check("dashboard-chart-values")
+
+
+def test_low_rates_are_shown_per_minute(browser, server):
+    open_dashboard(browser, server)
+    until(lambda: re.fullmatch(r"\d+ /min", browser.fact("Leases granted")), "a rate per minute")
+    rates = browser.script("return arguments[0].map((await load('lib/format.js')).rate)", [0, 0.001, 0.019, 0.5, 84])
+    assert rates == ["0 /min", "< 1 /min", "1 /min", "30 /min", "84 /s"]
+    source = """const { activityCharts } = await load('screens/dashboard/charts.js');
+        const points = [{ at: 60, seconds: 10, granted4: 0, granted6: arguments[0] }];
+        const activity = { data: { charts: { points, step: 10, missing: [] } } };
+        return activityCharts({}, activity)().querySelector('h2').textContent"""
+    titles = [browser.script(source, granted) for granted in (9, 10)]
+    assert titles == ["Leases granted per minute", "Leases granted per second"]
 
 
 def test_time_range_is_requested_and_survives_a_reload(console):

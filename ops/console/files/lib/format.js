@@ -14,6 +14,16 @@ export const decimal = (value) =>
   Math.abs(value) >= 10 ? number(value) : String(Number(value.toPrecision(2)));
 
 /**
+ * Returns "84 /s", or "12 /min" if there is less than one per second.
+ * @param {number} perSecond
+ */
+export function rate(perSecond) {
+  if (perSecond >= 1) return `${decimal(perSecond)} /s`;
+  const perMinute = perSecond * 60;
+  return `${perMinute > 0 && perMinute < 0.5 ? "< 1" : number(perMinute)} /min`;
+}
+
+/**
  * Rounds down, so that only a full pool shows 100%.
  * @param {number} part
  * @param {number} whole

@@ -5,35 +5,44 @@ import { card, columns } from "../../components/layout.js";
 import { whenLoaded } from "../../components/states.js";
 import { h } from "../../lib/dom.js";
 import { joinNames } from "../../lib/format.js";
-import { shortTime } from "../../lib/time.js";
+import { MINUTE, shortTime } from "../../lib/time.js";
 
 /** @import { ChartData } from "../../components/chart.js" */
 /** @typedef {Omit<ChartData, "points"> & {values: (point: Api["ActivityPoint"]) => Array<number | null>}} Metric */
 
-/** @type {Metric[]} */
-const METRICS = [
-  {
-    label: "Leases granted per second",
-    unit: " /s",
+/**
+ * Slow traffic is shown per minute, which avoids an axis of small fractions.
+ * @param {Api["ActivityPoint"][]} points
+ * @returns {Metric}
+ */
+function grants(points) {
+  const isBusy = points.some((point) => Math.max(point.granted4, point.granted6) >= point.seconds);
+  const period = isBusy ? 1 : MINUTE;
+  return {
+    label: `Leases granted per ${isBusy ? "second" : "minute"}`,
+    unit: isBusy ? " /s" : " /min",
     series: [
       { name: "DHCPv4", color: "blue" },
       { name: "DHCPv6", color: "purple" },
     ],
-    values: ({ granted4, granted6, seconds }) => [granted4 / seconds, granted6 / seconds],
-  },
-  {
-    label: "ACK latency (ms)",
-    unit: " ms",
-    series: [
-      { name: "p99", color: "blue" },
-      { name: "p50", color: "grey" },
-    ],
-    values: (point) =>
-      [point.p99_seconds, point.p50_seconds].map((seconds) =>
-        seconds == null ? null : seconds * 1000,
-      ),
-  },
-];
+    values: ({ granted4, granted6, seconds }) =>
+      [granted4, granted6].map((granted) => (granted * period) / seconds),
+  };
+}
+
+/** @returns {Metric} */
+const latency = () => ({
+  label: "ACK latency (ms)",
+  unit: " ms",
+  series: [
+    { name: "p99", color: "blue" },
+    { name: "p50", color: "grey" },
+  ],
+  values: (point) =>
+    [point.p99_seconds, point.p50_seconds].map((seconds) =>
+      seconds == null ? null : seconds * 1000,
+    ),
+});
 
 /**
  * @param {Chart} chart
@@ -60,13 +69,15 @@ function plot(chart, metric, { points, step, since, missing }) {
  * @param {import("../../lib/resource.js").Resource<import("./activity.js").Activities>} activity
  */
 export function activityCharts(view, activity) {
-  const cards = METRICS.map((metric) => {
+  const cards = Object.entries({ grants, latency }).map(([key, metricOf]) => {
     const chart = new Chart(view);
-    return () =>
-      card(
-        { title: metric.label, actions: legend(metric.series) },
+    return () => {
+      const metric = metricOf(activity.data?.charts.points ?? []);
+      return card(
+        { key, title: metric.label, actions: legend(metric.series) },
         whenLoaded(activity, (data) => plot(chart, metric, data.charts)),
       );
+    };
   });
   return () => columns(cards.map((draw) => draw()));
 }

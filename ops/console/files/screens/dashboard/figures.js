@@ -3,7 +3,7 @@
 import { figures } from "../../components/layout.js";
 import { liveFigure } from "../../components/live-figure.js";
 import { link } from "../../components/text.js";
-import { NONE, count, decimal, number } from "../../lib/format.js";
+import { NONE, count, decimal, number, rate } from "../../lib/format.js";
 import { href } from "../../lib/location.js";
 import { MINUTE, shortTime } from "../../lib/time.js";
 import { isServing } from "../cluster/columns.js";
@@ -94,14 +94,14 @@ function grantRate(points) {
   const label = "Leases granted";
   if (!points.length) return { label, value: NONE };
   const recent = lastMinute(points);
-  const rate =
+  const perSecond =
     sum(recent, (point) => point.granted4 + point.granted6) / sum(recent, (point) => point.seconds);
   const refused = sum(points, (point) => point.refused + point.unserved);
   const note = link(
     href("unserved"),
     `${number(refused)} refused since ${shortTime(points[0].at)}`,
   );
-  return { label, value: `${decimal(rate)} /s`, note };
+  return { label, value: rate(perSecond), note };
 }
 
 /** @param {Api["ActivityPoint"][]} points */
