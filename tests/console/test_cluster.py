@@ -47,6 +47,11 @@ def test_healthy_cluster(browser, cluster):
     assert browser.fact("Free IPv6 addresses") == "Unlimited"
 
 
+def test_single_server_is_not_reported_as_a_fault(console):
+    console.open("cluster")
+    assert console.fact("Redundancy") == "Single server"
+
+
 @pytest.mark.parametrize(
     ("role", "label", "can_drain"), [("read", None, False), ("operate", "north", False), ("operate", None, True)]
 )

@@ -41,7 +41,7 @@ def test_new_member_leads_to_the_first_subnet(browser, empty):
 
 def test_lease_counts_follow_both_families(browser, server):
     open_dashboard(browser, server)
-    wait_for_status(browser, "Healthy", "Unavailable")
+    wait_for_status(browser, "Healthy", "Single server")
     browser.see("6 IPv4 · 3 IPv6")
     server.samples.laptop.release()
     server.client6().lease()
@@ -102,7 +102,7 @@ def test_full_pool_impairs_the_service(browser, server):
     server.client("Kiosks").lease()
     assert server.client("Kiosks").discover() is None
     open_dashboard(browser, server, "read")
-    wait_for_status(browser, "Impaired", "Unavailable")
+    wait_for_status(browser, "Impaired", "Single server")
     until(lambda: browser.rows(POOLS)[0]["Used"] == "100%", "the full pool to be first")
     browser.find("View subnet")
     assert "Alerts" in browser.text("#sidebar")

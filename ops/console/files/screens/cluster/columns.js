@@ -23,6 +23,18 @@ export const isServing = (member) =>
   (hasQuorum(member) || member.mode === "isolated");
 
 /**
+ * The redundancy figure of an installation with fewer than two servers; otherwise null.
+ * @param {Api["Member"][]} members
+ * @returns {import("../../components/layout.js").Figure | null}
+ */
+export function withoutFailover(members) {
+  const servers = members.filter(({ role }) => role === "server").length;
+  if (servers > 1) return null;
+  const value = servers ? "Single server" : "None";
+  return { label: "Redundancy", tone: "neutral", value, note: "Failover needs two servers" };
+}
+
+/**
  * @param {Api["Member"]} member
  * @returns {[Tone, string]}
  */

@@ -9,7 +9,7 @@ import { count } from "../../lib/format.js";
 import { CACHED, POLL_SECONDS, memberName, staleSince } from "../../lib/status.js";
 import { duration, now, zonedTime } from "../../lib/time.js";
 import { certificatesCard } from "./certificates.js";
-import { hasQuorum, isServing } from "./columns.js";
+import { hasQuorum, isServing, withoutFailover } from "./columns.js";
 import { poolHoldsCard } from "./holds.js";
 import { membersCard, stopChecksCard } from "./members.js";
 
@@ -22,8 +22,8 @@ import { membersCard, stopChecksCard } from "./members.js";
  */
 function redundancyFigure(cluster, redundancy) {
   const label = "Redundancy";
-  if (cluster.members.filter(({ role }) => role === "server").length < 2)
-    return { label, value: "Unavailable", tone: "neutral", note: "Failover needs two servers" };
+  const single = withoutFailover(cluster.members);
+  if (single) return single;
   if (!redundancy) return { label, value: "Unknown", tone: "neutral" };
   const { redundant, members } = redundancy;
   if (redundant)

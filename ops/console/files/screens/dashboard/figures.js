@@ -6,7 +6,7 @@ import { link } from "../../components/text.js";
 import { NONE, count, decimal, number, rate } from "../../lib/format.js";
 import { href } from "../../lib/location.js";
 import { MINUTE, shortTime } from "../../lib/time.js";
-import { isServing } from "../cluster/columns.js";
+import { isServing, withoutFailover } from "../cluster/columns.js";
 
 /** @import { Figure } from "../../components/layout.js" */
 
@@ -45,8 +45,8 @@ function service({ members, mode, config_revision }, verdict) {
  */
 function redundancy({ members }, verdict, relays) {
   const label = "Redundancy";
-  if (members.filter(({ role }) => role === "server").length < 2)
-    return stateFigure(label, "neutral", "Unavailable", "Failover needs two servers");
+  const single = withoutFailover(members);
+  if (single) return liveFigure(single);
   const agents = relays ? relays.total - relays.counts.exempt : 0;
   const coverage = `${number(relays?.counts.covered ?? 0)} of ${count(agents, "relay agent")} covered`;
   if (verdict.redundant)
