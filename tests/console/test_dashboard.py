@@ -117,6 +117,26 @@ def test_full_pool_impairs_the_service(browser, server):
     assert browser.value("Pools") == "10.24.12.2-10.24.12.2"
 
 
+def show_alerts(browser, *problems):
+    """Draws alerts that are hard to provoke on a real member, in place of a screen that is not polled."""
+    browser.open("search")
+    defaults = {"kind": "wait", "severity": "warning", "title": "Title", "detail": "Detail.", "advice": "Advice."}
+    source = """const { alertsCard } = await load('screens/dashboard/alerts.js');
+        (await load('lib/dom.js')).render(document.getElementById('view'), alertsCard(arguments[0]))"""
+    browser.script(source, [defaults | problem for problem in problems])
+
+
+def test_first_line_of_an_alert_is_short_and_complete(console):
+    first, second = "It serves 10.24.4.0/24.", "If another member also fails, clients may lose service."
+    long_sentence = "Clients are affected" + ", and others too" * 8 + "."
+    show_alerts(console, {"detail": f"{first} {second}"}, {"kind": "link", "detail": long_sentence})
+    assert console.texts(".alerts summary") == [f"Title. {first}", "Title."]
+    console.press(f"Title. {first}", "Title.")
+    assert console.texts(".alerts p") == [second, "Advice.", long_sentence, "Advice."]
+    show_alerts(console, {"title": long_sentence * 2})
+    assert not console.query("overflowing", ".alerts summary, .alerts summary span")
+
+
 def test_filter_finds_pools_beyond_the_first_ten(browser, server):
     subnet = '[[subnet]]\nname = "floor-{0}"\nprefix = "10.25.{0}.0/24"\npools = ["10.25.{0}.10-10.25.{0}.99"]\n'
     server.configure(server.configuration() + "".join(map(subnet.format, range(12))))

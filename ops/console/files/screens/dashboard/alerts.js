@@ -19,6 +19,11 @@ import {
 
 /** @typedef {[text: string, action: string | (() => unknown)]} Action */
 
+/** The number of characters that fit on one line of a desktop screen. */
+const LINE_LENGTH = 115;
+/** A period inside backticks does not end a sentence. */
+const FIRST_SENTENCE = /^(?:[^`]|`[^`]*`)*?\.(?= |$)/;
+
 /** @type {Record<string, Tone>} */
 const TONES = { critical: "critical", warning: "warning", notice: "info" };
 
@@ -56,13 +61,24 @@ function actionOf({ kind, reason, member, subnet, vpn, advice }) {
   return command ? command[1] : ["View cluster", href("cluster")];
 }
 
+/**
+ * Returns the first sentence of the detail if it fits beside the title, and the remainder.
+ * @param {Api["ServiceProblem"]} problem
+ */
+function splitDetail({ title, detail }) {
+  const sentence = FIRST_SENTENCE.exec(detail)?.[0] ?? detail;
+  const lead = title.length + sentence.length <= LINE_LENGTH ? sentence : "";
+  return [lead, detail.slice(lead.length).trim()];
+}
+
 /** @param {Api["ServiceProblem"]} problem */
 function alertLine(problem) {
-  const { kind, severity, title, detail, advice, deadline, until } = problem;
+  const { kind, severity, title, advice, deadline, until } = problem;
+  const [lead, rest] = splitDetail(problem);
   const summary = h(
     "summary",
     {},
-    h("span", {}, h("strong", {}, rich(title), ". "), rich(detail)),
+    h("span", {}, h("strong", {}, rich(title), ". "), rich(lead)),
     icon("down"),
   );
   const nextSteps = h(
@@ -79,7 +95,7 @@ function alertLine(problem) {
     "li",
     { "data-key": key },
     badge(TONES[severity] ?? "warning", capitalize(severity)),
-    h("details", {}, summary, nextSteps),
+    h("details", {}, summary, rest && h("p", {}, rich(rest)), nextSteps),
     button(...actionOf(problem), { kind: "link" }),
   );
 }
