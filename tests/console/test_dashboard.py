@@ -75,7 +75,7 @@ def test_low_rates_are_shown_per_minute(browser, server):
     source = """const { activityCharts } = await load('screens/dashboard/charts.js');
         const points = [{ at: 60, seconds: 10, granted4: 0, granted6: arguments[0] }];
         const activity = { data: { charts: { points, step: 10, missing: [] } } };
-        return activityCharts({}, activity)().querySelector('h2').textContent"""
+        return activityCharts({}, activity, {})().querySelector('h2').textContent"""
     titles = [browser.script(source, granted) for granted in (9, 10)]
     assert titles == ["Leases granted per minute", "Leases granted per second"]
 
@@ -158,6 +158,28 @@ def test_failover_degrades_redundancy_but_not_service(browser, cluster):
     assert "dhcp-b" in browser.text(".alerts")
     cluster.restore()
     wait_for_status(browser, "Healthy", "Healthy")
+
+
+def test_charts_mark_a_failover_and_a_configuration_change(browser, own_cluster):
+    server = own_cluster.a
+    until(lambda: server.get("/v1/activity", range="15m")["points"], "a measurement")
+    revision = server.configure(server.configuration() + "# Changed\n")["revision"]
+    own_cluster.b.kill()
+    open_dashboard(browser, server)
+
+    def is_marked():
+        return {"Failover", "Configuration change"} <= set(browser.texts(".legend.annotation"))
+
+    until(is_marked, "the annotations")
+    browser.script("document.querySelector('.chart [tabindex]').focus()")
+    readouts = ""
+    for _ in range(len(server.get("/v1/activity", range="15m")["points"])):
+        readouts += browser.text(".tooltip")
+        browser.keys(Keys.LEFT)
+    assert "dhcp-b: Unreachable" in readouts and f"Revision {revision} applied" in readouts
+    browser.check("dashboard-annotations")
+    browser.open("subnet?pool=homes")
+    until(lambda: browser.texts(".chart .annotation.critical"), "the failover in the usage chart")
 
 
 def test_alert_returns_a_drained_server_to_service(browser, own_cluster):

@@ -1,7 +1,7 @@
 // A line chart over time. It draws measured points only, so a gap in the data is a gap in the line.
 
 import { classes, h, svg } from "../lib/dom.js";
-import { NONE, decimal } from "../lib/format.js";
+import { NONE, count, decimal } from "../lib/format.js";
 import { DAY, HOUR, MINUTE, date, dateTime, time, zoneOffset } from "../lib/time.js";
 
 /**
@@ -12,6 +12,16 @@ import { DAY, HOUR, MINUTE, date, dateTime, time, zoneOffset } from "../lib/time
  * @property {Array<{at: number, values: Array<number | null>}>} points oldest first, with a value for each series
  * @property {number} [gap] points that are further apart, in seconds, are not connected
  * @property {boolean} [integers] the axis has no fractions
+ * @property {Annotation[]} [annotations] oldest first; those outside the time range are ignored
+ */
+
+/**
+ * An event that is marked with a vertical line.
+ * @typedef {object} Annotation
+ * @property {number} at
+ * @property {string} name its category, for the legend
+ * @property {Tone} tone
+ * @property {string} text
  */
 
 const TIME_STEPS = [
@@ -29,6 +39,9 @@ const TIME_STEPS = [
 ];
 const TIME_TICKS_MAX = 4;
 const VALUE_TICKS = 3;
+const READOUT_ANNOTATIONS_MAX = 3;
+/** The readout includes annotations within this percentage of the width, so that they are easy to hit. */
+const ANNOTATION_REACH = 1.5;
 
 /**
  * Chooses round times for an axis.
@@ -130,6 +143,53 @@ const dots = ({ series }, { x, y }, { at, values }) =>
       svg("circle", { class: series[index].color, cx: `${x(at)}%`, cy: `${y(value)}%`, r: 3 }),
   );
 
+/**
+ * The last point covers the interval that follows it, so events in that interval are included.
+ * @param {ChartData} data
+ */
+const annotationsInRange = ({ annotations = [], points, gap = 0 }) =>
+  annotations.filter(({ at }) => at >= points[0]?.at && at <= points[points.length - 1].at + gap);
+
+/**
+ * @param {ChartData} data
+ * @param {Scales} scales
+ */
+const markers = (data, { x }) =>
+  annotationsInRange(data).map(({ at, tone }) =>
+    svg(
+      "svg",
+      { class: `annotation ${tone}`, x: `${Math.min(x(at), 100)}%` },
+      svg("line", { y2: "100%" }),
+      svg("polygon", { points: "-4,-6 4,-6 0,0" }),
+    ),
+  );
+
+/** @param {ChartData} data */
+export function annotationLegend(data) {
+  const tones = new Map(annotationsInRange(data).map(({ name, tone }) => [name, tone]));
+  return [...tones].map(([name, tone]) => h("span", { class: `legend annotation ${tone}` }, name));
+}
+
+/**
+ * @param {ChartData} data
+ * @param {Scales} scales
+ * @param {ChartData["points"][number]} point
+ */
+function annotationReadout(data, { x }, point) {
+  const near = annotationsInRange(data).filter(
+    ({ at }) =>
+      Math.abs(x(at) - x(point.at)) <= ANNOTATION_REACH ||
+      data.points.every((other) => Math.abs(other.at - at) >= Math.abs(point.at - at)),
+  );
+  const entries = near
+    .slice(0, READOUT_ANNOTATIONS_MAX)
+    .map(({ at, tone, text }) =>
+      h("div", {}, h("span", { class: `legend annotation ${tone}` }, text), time(at)),
+    );
+  const omitted = near.length - entries.length;
+  return [entries, omitted > 0 && h("small", {}, count(omitted, "more event"))];
+}
+
 /** @param {ChartData["series"][number]} series */
 const legendEntry = ({ name, color }) => h("span", { class: `legend ${color}` }, name);
 
@@ -214,6 +274,7 @@ export class Chart {
         ...this.#handlers(data, scale),
       },
       axes(scale),
+      svg("g", {}, markers(data, scale)),
       lines(data, scale),
       point && svg("line", { class: "cursor", x1: `${x}%`, x2: `${x}%`, y2: "100%" }),
       dots(data, scale, point ?? points[points.length - 1]),
@@ -221,7 +282,7 @@ export class Chart {
     const tooltip = h(
       "div",
       { class: classes("tooltip", x > 50 && "left"), role: "status" },
-      point && readout(data, point),
+      point && [readout(data, point), annotationReadout(data, scale, point)],
     );
     return h("div", { class: "chart" }, plot, tooltip);
   }

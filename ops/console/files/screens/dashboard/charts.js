@@ -1,11 +1,12 @@
 // The activity of the whole cluster over time.
 
-import { Chart, legend } from "../../components/chart.js";
-import { card, columns } from "../../components/layout.js";
+import { Chart, annotationLegend, legend } from "../../components/chart.js";
+import { card, columns, row } from "../../components/layout.js";
 import { whenLoaded } from "../../components/states.js";
 import { h } from "../../lib/dom.js";
 import { joinNames } from "../../lib/format.js";
 import { MINUTE, shortTime } from "../../lib/time.js";
+import { annotationsOf } from "../events/annotations.js";
 
 /** @import { ChartData } from "../../components/chart.js" */
 /** @typedef {Omit<ChartData, "points"> & {values: (point: Api["ActivityPoint"]) => Array<number | null>}} Metric */
@@ -48,18 +49,20 @@ const latency = () => ({
  * @param {Chart} chart
  * @param {Metric} metric
  * @param {Api["Activity"]} activity
+ * @param {ChartData["annotations"]} annotations
  */
-function plot(chart, metric, { points, step, since, missing }) {
+function plot(chart, metric, { points, step, since, missing }, annotations) {
   const values = points.map((point) => ({ at: point.at, values: metric.values(point) }));
   const caption = [
     since && `Since ${shortTime(since)}`,
     missing.length && `No current data from ${joinNames(missing)}`,
   ];
+  const data = { ...metric, points: values, gap: step, annotations };
   return h(
     "div",
     {},
-    chart.render({ ...metric, points: values, gap: step }),
-    h("small", {}, caption.filter(Boolean).join(" · ")),
+    chart.render(data),
+    row(h("small", {}, caption.filter(Boolean).join(" · ")), annotationLegend(data)),
   );
 }
 
@@ -67,15 +70,18 @@ function plot(chart, metric, { points, step, since, missing }) {
  * Returns the function that draws the charts.
  * @param {View} view
  * @param {import("../../lib/resource.js").Resource<import("./activity.js").Activities>} activity
+ * @param {import("../events/event-log.js").Events} events
  */
-export function activityCharts(view, activity) {
+export function activityCharts(view, activity, events) {
   const cards = Object.entries({ grants, latency }).map(([key, metricOf]) => {
     const chart = new Chart(view);
     return () => {
       const metric = metricOf(activity.data?.charts.points ?? []);
       return card(
         { key, title: metric.label, actions: legend(metric.series) },
-        whenLoaded(activity, (data) => plot(chart, metric, data.charts)),
+        whenLoaded(activity, (data) =>
+          plot(chart, metric, data.charts, annotationsOf(events.data)),
+        ),
       );
     };
   });

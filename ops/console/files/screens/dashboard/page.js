@@ -10,6 +10,7 @@ import { href, setParams } from "../../lib/location.js";
 import { hasRole } from "../../lib/session.js";
 import { CACHED, POLL_SECONDS, staleSince, status } from "../../lib/status.js";
 import { NAME, ROLE, STATUS, UPTIME, safeToStopColumn } from "../cluster/columns.js";
+import { watchEvents } from "../events/event-log.js";
 import { loadActivity } from "./activity.js";
 import { alertsCard } from "./alerts.js";
 import { activityCharts } from "./charts.js";
@@ -69,8 +70,8 @@ export default function dashboard(view) {
     (signal) => api.get("/v1/cluster/relays", { query: { cached: true, limit: 1 }, signal }),
     RELAYS_POLL_SECONDS,
   );
-  const drawCharts = activityCharts(view, activity);
-  const drawEvents = eventsCard(view);
+  const events = watchEvents(view);
+  const drawCharts = activityCharts(view, activity, events);
   const drawPools = poolsCard(view);
 
   /** @param {string} value */
@@ -86,7 +87,7 @@ export default function dashboard(view) {
     columns(
       stack(
         membersCard(members, redundancy.error || staleSince ? undefined : redundancy.data),
-        drawEvents(),
+        eventsCard(events),
       ),
       config_revision > 0 && drawPools(),
     ),

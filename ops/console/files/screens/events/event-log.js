@@ -6,6 +6,7 @@ import { describe } from "./describe.js";
 /** @typedef {import("./lanes.js").TimedEvent & import("./describe.js").Description} Entry */
 
 const DESCRIBED_REVISIONS = 50;
+const POLL_SECONDS = 10;
 
 export class EventLog {
   /**
@@ -41,3 +42,14 @@ export class EventLog {
     for (const { revision, message } of items) this.#messages.set(revision, message);
   }
 }
+
+/**
+ * Polls the events, newest first.
+ * @param {View} view
+ */
+export function watchEvents(view) {
+  const log = new EventLog();
+  return view.load((signal) => log.refresh(signal).then(() => log.entries), POLL_SECONDS);
+}
+
+/** @typedef {ReturnType<typeof watchEvents>} Events */

@@ -1,13 +1,15 @@
 // The usage of a subnet or prefix pool over time.
 
 import { segmented } from "../../components/button.js";
-import { Chart, legend } from "../../components/chart.js";
+import { Chart, annotationLegend, legend } from "../../components/chart.js";
 import { card, row } from "../../components/layout.js";
 import { whenLoaded } from "../../components/states.js";
 import { api } from "../../lib/api.js";
 import { h } from "../../lib/dom.js";
 import { setParams } from "../../lib/location.js";
 import { DAY, MINUTE, shortTime } from "../../lib/time.js";
+import { annotationsOf } from "../events/annotations.js";
+import { watchEvents } from "../events/event-log.js";
 import { KINDS } from "./kinds.js";
 import { selectorOf } from "./requests.js";
 
@@ -35,6 +37,7 @@ export function trendCard(view, subnet) {
     (signal) => api.get("/v1/utilization/trend", { query: selectorOf(subnet), signal }),
     POLL_SECONDS,
   );
+  const events = watchEvents(view);
   const period = () => (view.params.get("trend") === "month" ? "month" : "day");
 
   /** @param {string} value */
@@ -51,9 +54,23 @@ export function trendCard(view, subnet) {
       at: point.at,
       values: series.map(({ key }) => point[key] ?? null),
     }));
+    const annotations = annotationsOf(events.data);
+    const data = {
+      label,
+      unit: "",
+      series,
+      points,
+      annotations,
+      gap: GAPS[period()],
+      integers: true,
+    };
     return [
-      chart.render({ label, unit: "", series, points, gap: GAPS[period()], integers: true }),
-      row(h("small", {}, `Since ${shortTime(points[0].at)}`), legend(series)),
+      chart.render(data),
+      row(
+        h("small", {}, `Since ${shortTime(points[0].at)}`),
+        legend(series),
+        annotationLegend(data),
+      ),
     ];
   }
 
