@@ -62,6 +62,21 @@ def test_actions_depend_on_the_role(browser, cluster, role, label, can_drain):
     assert not browser.has("Add member")
 
 
+@pytest.mark.parametrize(("kind", "verb"), [("cannot_serve", "will"), ("at_risk", "may"), ("unknown_state", "may")])
+def test_drain_that_endangers_clients_needs_an_acknowledgement(browser, cluster, kind, verb):
+    open_cluster(browser, cluster.a)
+    source = """const { api } = await load('lib/api.js');
+        const { get } = api;
+        api.get = async (path, options) => {
+            const result = await get(path, options);
+            if (path.endsWith('/redundancy')) for (const check of result.members) check.obstacles = [arguments[0]];
+            return result;
+        };"""
+    browser.script(source, {"kind": kind, "title": "Title", "advice": "Advice."})
+    browser.press("Drain: dhcp-b")
+    browser.see(f"I accept that some clients {verb} lose service")
+
+
 def test_health_is_unknown_while_the_member_is_not_responding(browser, cluster):
     browser.allow("net::")
     browser.sign_in(cluster.a)

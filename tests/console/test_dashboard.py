@@ -118,8 +118,7 @@ def test_full_pool_impairs_the_service(browser, server):
 
 
 def show_alerts(browser, *problems):
-    """Draws alerts that are hard to provoke on a real member, in place of a screen that is not polled."""
-    browser.open("search")
+    """Draws alerts that are hard to provoke on a real member, in place of the search screen, which is not polled."""
     defaults = {"kind": "wait", "severity": "warning", "title": "Title", "detail": "Detail.", "advice": "Advice."}
     source = """const { alertsCard } = await load('screens/dashboard/alerts.js');
         (await load('lib/dom.js')).render(document.getElementById('view'), alertsCard(arguments[0]))"""
@@ -127,6 +126,7 @@ def show_alerts(browser, *problems):
 
 
 def test_first_line_of_an_alert_is_short_and_complete(console):
+    console.open("search")
     first, second = "It serves 10.24.4.0/24.", "If another member also fails, clients may lose service."
     long_sentence = "Clients are affected" + ", and others too" * 8 + "."
     show_alerts(console, {"detail": f"{first} {second}"}, {"kind": "link", "detail": long_sentence})
@@ -135,6 +135,41 @@ def test_first_line_of_an_alert_is_short_and_complete(console):
     assert console.texts(".alerts p") == [second, "Advice.", long_sentence, "Advice."]
     show_alerts(console, {"title": long_sentence * 2})
     assert not console.query("overflowing", ".alerts summary, .alerts summary span")
+
+
+def test_alerts_lead_to_the_relevant_screen(console):
+    console.open("search")
+    actions = {
+        "no_route": "View relay agents",
+        "offers_ignored": "View relay agents",
+        "duid_changes": "View leases",
+        "webhook": "View configuration",
+        "dns": "View configuration",
+        "admin_refusals": "View tokens",
+        "member_replaced": "View events",
+        "backup": "View cluster",
+        "from_a_later_release": "View cluster",
+    }
+    show_alerts(console, *({"kind": kind} for kind in actions))
+    assert console.texts(".alerts .button") == list(actions.values())
+
+
+def test_similar_alerts_stay_open_across_updates(console):
+    console.open("search")
+    problems = [{"kind": "no_route", "title": title} for title in ("First", "Second")]
+    show_alerts(console, *problems)
+    console.press("First. Detail.", "Second. Detail.")
+    show_alerts(console, *problems)
+    assert console.texts(".alerts p") == ["Advice."] * 2
+
+
+def test_service_is_unknown_while_a_server_does_not_report(console, site):
+    console.open("search")
+    problem = {"kind": "no_report", "severity": "warning", "member": site.id}
+    status = {"cluster": site.get("/v1/cluster"), "verdict": {"all_served": False, "items": [problem]}}
+    source = """const { keyFigures } = await load('screens/dashboard/figures.js');
+        return keyFigures(arguments[0]).querySelector('.value').textContent"""
+    assert console.script(source, status) == "Unknown"
 
 
 def test_filter_finds_pools_beyond_the_first_ten(browser, server):

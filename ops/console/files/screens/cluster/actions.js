@@ -16,6 +16,10 @@ import { hasQuorum, isServing, stopCheckOf } from "./columns.js";
 /** @type {Api["WaitKind"][]} */
 const RESUMABLE = ["lost_server", "lost_journal", "unseen_leases", "unseen_leases6"];
 
+// The member refuses a drain with one of these obstacles, unless it is forced.
+const CERTAIN_OUTAGE = ["family", "relay", "cannot_serve"];
+const POSSIBLE_OUTAGE = ["at_risk", "unknown_state"];
+
 /** @param {Api["Wait"]} wait */
 export const isResumable = ({ kind }) => RESUMABLE.includes(kind);
 
@@ -52,7 +56,8 @@ export async function drain({ id, name }) {
   const others = cluster.members.filter((other) => other.id !== id && isServing(other));
   const targets = joinNames(others.map((other) => other.name)) || "another server";
   const obstacles = stopCheckOf(redundancy, id)?.obstacles ?? [];
-  const force = obstacles.some(({ kind }) => kind === "relay" || kind === "family");
+  const isCertain = obstacles.some(({ kind }) => CERTAIN_OUTAGE.includes(kind));
+  const force = isCertain || obstacles.some(({ kind }) => POSSIBLE_OUTAGE.includes(kind));
   await confirmChange({
     title: `Drain ${name}?`,
     content: [
@@ -65,7 +70,9 @@ export async function drain({ id, name }) {
     ],
     action: "Drain",
     danger: force,
-    acknowledge: force ? "I accept that some clients will lose service" : undefined,
+    acknowledge: force
+      ? `I accept that some clients ${isCertain ? "will" : "may"} lose service`
+      : undefined,
     run: (data) =>
       api.post("/v1/cluster/drain", {
         json: { member: id, force, until_restart: data.has("until_restart") },

@@ -42,7 +42,7 @@ const COMMANDS = [
  * @returns {Action}
  */
 function actionOf({ kind, reason, member, subnet, vpn, advice }) {
-  if (kind === "relay_coverage" || reason === "relay_not_covered")
+  if (kind === "relay_coverage" || kind === "no_route" || reason === "relay_not_covered")
     return ["View relay agents", href("relays")];
   if (kind === "pool_full" || kind === "pool_filling") {
     if (!subnet)
@@ -53,6 +53,15 @@ function actionOf({ kind, reason, member, subnet, vpn, advice }) {
   }
   if (kind === "default_limit" || (kind === "unserved" && reason !== "send_failed"))
     return ["View clients", href("unserved")];
+  if (kind === "offers_ignored")
+    return subnet
+      ? ["View subnet", subnetHref({ prefix: subnet, vpn })]
+      : ["View relay agents", href("relays")];
+  if (kind === "duid_changes") return ["View leases", href("leases", { kind: "ipv6" })];
+  if (kind === "webhook" || kind === "dns" || kind === "kerberos")
+    return ["View configuration", href("configuration", { tab: "editor" })];
+  if (kind === "admin_refusals" && may("admin")) return ["View tokens", href("access")];
+  if (kind === "member_replaced") return ["View events", href("events")];
   if (kind === "drained" && member != null && may("operate"))
     return ["Undrain", () => undrain(member)];
   // The advice for a second cluster is about a command on the other cluster.
@@ -71,9 +80,20 @@ function splitDetail({ title, detail }) {
   return [lead, detail.slice(lead.length).trim()];
 }
 
-/** @param {Api["ServiceProblem"]} problem */
-function alertLine(problem) {
-  const { kind, severity, title, advice, deadline, until } = problem;
+/**
+ * Identifies an alert while its text changes. Only its title names the address of a conflict.
+ * @param {Api["ServiceProblem"]} problem
+ */
+const subjectOf = ({ kind, member, family, title, subnet, vpn, reason }) =>
+  [kind, member, family, kind === "conflict" ? title : subnet, vpn, reason].join();
+
+/**
+ * @param {Api["ServiceProblem"]} problem
+ * @param {number} index
+ * @param {Api["ServiceProblem"][]} all
+ */
+function alertLine(problem, index, all) {
+  const { severity, title, advice, deadline, until } = problem;
   const [lead, rest] = splitDetail(problem);
   const summary = h(
     "summary",
@@ -88,9 +108,9 @@ function alertLine(problem) {
     deadline && ` Act before ${shortTime(deadline)}.`,
     until && ` This clears automatically at ${shortTime(until)}.`,
   );
-  // Only its title names the address of a conflict.
-  const subject = kind === "conflict" ? title : problem.subnet;
-  const key = [kind, problem.member, subject, problem.vpn, problem.reason].join();
+  // Alerts can share a subject, such as those for two unreachable relay agents.
+  const subject = subjectOf(problem);
+  const key = `${subject} ${all.slice(0, index).filter((it) => subjectOf(it) === subject).length}`;
   return h(
     "li",
     { "data-key": key },

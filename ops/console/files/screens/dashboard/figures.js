@@ -28,12 +28,16 @@ function service({ members, mode, config_revision }, verdict) {
   const active = servers.filter(isServing).length;
   if (config_revision === 0)
     return stateFigure("Service", "neutral", "Not started", verdict.headline);
+  const isCritical = verdict.items.some(({ severity }) => severity === "critical");
+  const lacksReport = verdict.items.some(
+    ({ kind, member }) => kind === "no_report" && servers.some(({ id }) => id === member),
+  );
+  if (!verdict.all_served && lacksReport && !isCritical)
+    return stateFigure("Service", "warning", "Unknown", verdict.headline);
   if (!verdict.all_served)
     return stateFigure("Service", "critical", active ? "Impaired" : "Down", verdict.headline);
   const note = `${active} of ${count(servers.length, "server")} active`;
-  const isAtRisk =
-    mode === "isolated" || verdict.items.some(({ severity }) => severity === "critical");
-  return isAtRisk
+  return mode === "isolated" || isCritical
     ? stateFigure("Service", "warning", "At risk", note)
     : stateFigure("Service", "good", "Healthy", note);
 }
