@@ -2,9 +2,19 @@
 
 use crate::limits::SOCKET_BUFFER_LEN;
 use parking_lot::Mutex;
+use std::collections::HashMap;
 use std::io;
-use std::net::IpAddr;
-use std::time::Instant;
+use std::net::{IpAddr, SocketAddr};
+use std::time::{Duration, Instant};
+
+/// The most relay agents that are remembered.
+const RELAY_AGENTS_MAX: usize = 32_768;
+/// A relay agent is forgotten after this time without a message.
+const RELAY_AGENT_LIFETIME: Duration = Duration::from_secs(7 * 86_400);
+/// A sender counts as a relay agent once it was noted this often.
+const RELAY_SIGHTINGS_MIN: u8 = 3;
+/// The UDP ports of DHCPv4 and DHCPv6 clients.
+const CLIENT_PORTS: [u16; 2] = [68, 546];
 
 /// The state of the sockets of a packet path.
 #[derive(Debug, Default)]
@@ -13,6 +23,24 @@ pub struct SocketHealth {
     unserved_links6: Mutex<Vec<(String, &'static str)>>,
     overflow: Mutex<Option<SocketOverflow>>,
     refused: Mutex<Option<RefusedReply>>,
+    relay_agents: Mutex<HashMap<IpAddr, SeenRelay>>,
+}
+
+/// A relay agent that has sent messages to this server.
+#[derive(Clone, Copy, Debug)]
+pub struct SeenRelay {
+    sightings: u8,
+    /// The time of its last message.
+    pub at: Instant,
+    /// The system has refused a reply to it, and no check has succeeded since.
+    pub has_refusal: bool,
+}
+
+impl SeenRelay {
+    /// False if a stray message may have named it.
+    pub fn is_confirmed(&self) -> bool {
+        self.sightings >= RELAY_SIGHTINGS_MIN
+    }
 }
 
 /// Messages were dropped unread, by the kernel or by admission control.
@@ -30,7 +58,7 @@ pub struct RefusedReply {
     /// The arrival of the message that it answers.
     pub at: Instant,
     /// Its destination.
-    pub to: IpAddr,
+    pub to: SocketAddr,
     /// The reason.
     pub error: io::ErrorKind,
 }
@@ -56,6 +84,32 @@ impl SocketHealth {
         *self.refused.lock()
     }
 
+    /// The DHCPv6 relay agents, and all relay agents to which replies have failed. Relay coverage
+    /// has the other DHCPv4 ones.
+    pub fn relay_agents(&self, now: Instant) -> HashMap<IpAddr, SeenRelay> {
+        let mut agents = self.relay_agents.lock();
+        agents.retain(|_, seen| now.duration_since(seen.at) < RELAY_AGENT_LIFETIME);
+        agents.clone()
+    }
+
+    /// Records that the system accepts datagrams to a relay agent. If an earlier check had failed,
+    /// the fault is repaired, so the last refused reply is forgotten too.
+    pub fn clear_refusal(&self, relay: IpAddr, had_failed: bool) {
+        self.relay_agents.lock().entry(relay).and_modify(|seen| seen.has_refusal = false);
+        self.refused.lock().take_if(|reply| had_failed && reply.to.ip() == relay);
+    }
+
+    /// Notes a relay agent, unless another thread uses the list: it will send again.
+    pub(crate) fn note_relay_agent(&self, address: IpAddr, at: Instant, is_refused: bool) {
+        let Some(mut agents) = self.relay_agents.try_lock() else { return };
+        if agents.len() < RELAY_AGENTS_MAX || agents.contains_key(&address) {
+            let seen =
+                agents.entry(address).or_insert(SeenRelay { sightings: 0, at, has_refusal: false });
+            (seen.sightings, seen.at) = (seen.sightings.saturating_add(1), at);
+            seen.has_refusal |= is_refused;
+        }
+    }
+
     pub(crate) fn set_unserved_links(
         &self,
         links: Vec<(String, &'static str)>,
@@ -77,8 +131,10 @@ impl SocketHealth {
     }
 
     pub(crate) fn note_refused(&self, reply: Option<RefusedReply>) {
-        if reply.is_some() {
-            *self.refused.lock() = reply;
+        let Some(reply) = reply else { return };
+        *self.refused.lock() = Some(reply);
+        if !CLIENT_PORTS.contains(&reply.to.port()) {
+            self.note_relay_agent(reply.to.ip(), reply.at, true);
         }
     }
 }

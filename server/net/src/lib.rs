@@ -30,11 +30,12 @@ mod v6;
 
 pub use backend::{LeaseBackend, LeasequeryBackend, OnOutcomes};
 pub use error::ListenError;
-pub use health::{RefusedReply, SocketHealth, SocketOverflow};
+pub use health::{RefusedReply, SeenRelay, SocketHealth, SocketOverflow};
 pub use leasequery::tcp::{LeasequeryListeners, LeasequeryThread, run_leasequery};
 pub use leasequery::tls::{LeasequeryTls, TlsFileError};
 pub use metrics::{describe, describe6};
 pub use packets::rate::Rates;
+pub use packets::route_check::RouteCheck;
 pub use packets::service::{LineSink, OfferTable, Service, SharedPathLog};
 pub use packets::threads::{Listeners, NetConfig, PacketThreads, run};
 pub use recent::{FoundClients, RecentClientTable};

@@ -8,7 +8,9 @@ use crate::limits::RECENT_MESSAGES_MAX;
 use crate::relay_sources::RelaySources;
 use parking_lot::Mutex;
 use server_rules::limits::RECENT_CLIENTS;
-use server_rules::{ClientMessage, ClientSearch, Family, RecentClient, RecentClients, V4};
+use server_rules::{
+    ClientFacts, ClientMessage, ClientSearch, Exchange, Family, RecentClient, RecentClients, V4,
+};
 use std::hash::RandomState;
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::time::Instant;
@@ -78,6 +80,15 @@ impl<F: Family> RecentClientTable<F> {
             None => _ = collected.iter().all(|message| self.queue.try_send(*message).is_ok()),
         }
         collected.clear();
+    }
+
+    /// Visits the clients with a message since this time, each with its exchanges, the newest first.
+    /// It reads the table in parts, like [`RecentClientTable::search`].
+    pub fn visit(&self, since_millis: u64, mut visit: impl FnMut(&ClientFacts<F>, &[Exchange<F>])) {
+        let parts = self.clients.lock().updated().parts();
+        for part in 0..parts {
+            self.clients.lock().table.visit(part, since_millis, &mut visit);
+        }
     }
 
     /// Returns the newest clients that match, at most `limit`. It reads the table in parts, so that

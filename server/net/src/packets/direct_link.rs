@@ -260,7 +260,7 @@ impl<F: Family> DirectLink<F> {
                 );
                 counters.not_sent(RefusedReply {
                     at: received_at,
-                    to: to.into().ip(),
+                    to: to.into(),
                     error: error.kind(),
                 });
             }

@@ -4,12 +4,11 @@ use crate::backend::LeaseBackend;
 use crate::limits::INTERFACES_CHECK_EVERY;
 use crate::packets::direct_link::DirectLink;
 use crate::packets::family::Family;
-use crate::packets::served_interfaces::{Selection, is_pattern};
+use crate::packets::served_interfaces::Selection;
 use crate::packets::service::Service;
 use crate::packets::stop::Stop;
 use crate::packets::threads::AllSockets;
 use crate::targets;
-use replication_member::Observation;
 use server_link::{ChangedInterfaces, Interface, InterfaceChanges, interfaces};
 use std::collections::BTreeMap;
 use std::io;
@@ -37,15 +36,8 @@ fn update_family<F: Family>(
     }
 }
 
-// [AV-Q7] Patterns do not count, because no other server can take over their clients.
-fn are_all_lost<F: Family>(links: &[DirectLink<F>]) -> bool {
-    let mut named = links.iter().filter(|link| !is_pattern(link.name())).peekable();
-    named.peek().is_some() && named.all(|link| link.fault().is_some())
-}
-
 /// Updates the links after each change that the kernel reports, and every
-/// [`INTERFACES_CHECK_EVERY`], until the member stops. It tells the member when all links of a family
-/// are lost.
+/// [`INTERFACES_CHECK_EVERY`], until the member stops.
 pub(crate) fn watch(
     service: &Service<impl LeaseBackend>,
     sockets: &AllSockets,
@@ -53,17 +45,12 @@ pub(crate) fn watch(
     stop: &Stop,
 ) {
     let mut updated_at = Instant::now();
-    let mut was_deaf = false;
     let mut changed = ChangedInterfaces::default();
     while !stop.is_requested() {
         let (links, links6) = (&sockets.v4.links, &sockets.v6.links);
         let unserved: Vec<_> = links.iter().filter_map(DirectLink::fault).collect();
         let unserved6: Vec<_> = links6.iter().filter_map(DirectLink::fault).collect();
-        let is_deaf = are_all_lost(links) || are_all_lost(links6);
         service.health.set_unserved_links(unserved, unserved6);
-        if std::mem::replace(&mut was_deaf, is_deaf) != is_deaf {
-            service.backend.observe(Observation::Deaf(is_deaf));
-        }
         if !interface_changes.collect(&mut changed) && updated_at.elapsed() < INTERFACES_CHECK_EVERY
         {
             continue;

@@ -14,6 +14,7 @@ mod partner_watch;
 pub(crate) mod rate;
 pub(crate) mod receive;
 pub(crate) mod revocations;
+pub(crate) mod route_check;
 pub(crate) mod second_decision;
 mod send;
 mod send_buffer;

@@ -45,7 +45,7 @@ pub(crate) fn send<F: Family>(
     if let Some(neighbours) = buffer.admit::<F>(socket.as_fd(), replies.len()) {
         for reply in replies.extract_if(.., |reply| neighbours.is_unresolved(reply.to.into().ip()))
         {
-            let (to, error) = (reply.to.into().ip(), ErrorKind::HostUnreachable);
+            let (to, error) = (reply.to.into(), ErrorKind::HostUnreachable);
             counters.not_sent(RefusedReply { at: received_at, to, error });
         }
     }
@@ -130,7 +130,7 @@ fn send_each<F: Family>(
                     %error,
                     "dhcp.send_failed"
                 );
-                let (to, error) = (part[0].to.into().ip(), std::io::Error::from(error).kind());
+                let (to, error) = (part[0].to.into(), std::io::Error::from(error).kind());
                 counters.not_sent(RefusedReply { at: received_at, to, error });
                 left = &left[1..];
             }

@@ -6,6 +6,7 @@ use crate::limits::STOP_CHECK_EVERY;
 use crate::packets::direct_link::DirectLink;
 use crate::packets::family::Family;
 use crate::packets::receive::{Dispatcher, receive};
+use crate::packets::route_check::RouteCheck;
 use crate::packets::second_decision;
 use crate::packets::service::Service;
 use crate::packets::sockets::Sockets;
@@ -107,6 +108,11 @@ impl Listeners {
     /// Returns the bound addresses. The system has replaced port 0 by a free one.
     pub fn addresses(&self) -> Vec<SocketAddrV4> {
         self.sockets.v4.udp.iter().map(|socket| socket.local).collect()
+    }
+
+    /// Returns the means to check the routes of these sockets.
+    pub fn route_check(&self) -> RouteCheck {
+        RouteCheck::of(&self.sockets)
     }
 
     /// Returns the bound addresses of DHCPv6.

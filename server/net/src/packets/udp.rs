@@ -32,7 +32,7 @@ pub(crate) type DatagramHeaders<F> = MultiHeaders<<F as Family>::Sockaddr>;
 /// A UDP socket on which the server listens.
 #[derive(Debug)]
 pub(crate) struct UdpEndpoint<F: Family> {
-    socket: UdpSocket,
+    pub(super) socket: UdpSocket,
     send_buffer: SendBuffer,
     pub(crate) local: F::Address,
 }

@@ -104,7 +104,10 @@ impl<P: LeaseBackend> Batch<'_, P> {
             0 => self.decide_new(&parsed, datagram.local, context).unwrap_or_else(Intent::Drop),
             _ => decide(&parsed, context, self.offers),
         };
-        if parsed.packet.layers.outermost().is_some() && !matches!(intent, Intent::Drop(_)) {
+        // The sender is a permitted relay agent even if another server answers this client.
+        let is_accepted =
+            !matches!(intent, Intent::Drop(reason) if reason != DropReason::NotMyBucket);
+        if parsed.packet.layers.outermost().is_some() && is_accepted {
             self.note_relay(&parsed);
         }
         let mut recent = self.note_findings(&parsed, context);
@@ -143,9 +146,11 @@ impl<P: LeaseBackend> Batch<'_, P> {
 
     fn note_relay(&mut self, parsed: &ParsedMessage<'_>) {
         let source = parsed.arrival.source;
-        if !Prefix6::new(source, 64).contains(parsed.link_address())
-            && self.last_relay.replace(source) != Some(source)
-        {
+        if self.last_relay.replace(source) == Some(source) {
+            return;
+        }
+        self.service.health.note_relay_agent(source.into(), Instant::now(), false);
+        if !Prefix6::new(source, 64).contains(parsed.link_address()) {
             self.service.recent6.relay_sources.add(source, self.at_millis);
         }
     }
