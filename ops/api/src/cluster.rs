@@ -80,8 +80,17 @@ pub struct Cluster {
     /// return=minimal` header always receive the current format.
     #[serde(default)]
     pub legacy_output: bool,
-    /// The number of addresses available to new clients, across all pools.
+    /// The number of free IPv4 addresses in all pools, including those of unreachable servers.
     pub free_addresses: u64,
+    /// The number of IPv4 addresses that new clients can get now. Versions earlier than 0.4.0 omit
+    /// this field.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub available_addresses: Option<u64>,
+    /// The number of unassigned IPv4 addresses that no client can get now, such as those of an
+    /// unreachable server.
+    #[serde(default)]
+    #[schema(required)]
+    pub held_addresses: u64,
     /// The number of address conflicts (duplicate assignments) since the cluster was created.
     /// `GET /v1/conflicts` lists the most recent conflicts.
     pub conflicts: u64,
@@ -206,6 +215,10 @@ pub struct Member {
     /// to the drained state when the stopped server restarts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub drain_suspended_by: Option<u64>,
+    /// When the member was shut down, as a Unix timestamp. Present only while a member that stopped
+    /// in an orderly way is unreachable.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stopped_at: Option<u64>,
 }
 
 open_enum! {

@@ -84,13 +84,22 @@ pub struct PoolTrend {
     pub range: String,
     /// The number of addresses in the pool.
     pub size: u64,
-    /// The number of addresses available to new clients.
+    /// The number of free addresses that servers own, including those of unreachable servers.
     pub free: u64,
+    /// The number of addresses that new clients can get now.
+    #[serde(default)]
+    #[schema(required)]
+    pub available: u64,
+    /// The number of unassigned addresses that no client can get now, such as those of an
+    /// unreachable server.
+    #[serde(default)]
+    #[schema(required)]
+    pub held: u64,
     /// The increase in the number of addresses in use over the last 24 hours; null if the member
     /// has been running for less than 24 hours.
     pub growth: Option<i64>,
-    /// When the pool is projected to run out of addresses, as a Unix timestamp; null if it is not
-    /// expected to run out in the foreseeable future.
+    /// When the pool's subnet is projected to run out of addresses, as a Unix timestamp; null if it
+    /// is not expected to run out in the foreseeable future.
     pub full_at: Option<u64>,
     /// Hourly counts of free addresses over the last 24 hours, oldest first.
     pub day: Vec<u32>,

@@ -71,6 +71,12 @@ open_enum! {
         Addresses = "addresses",
         /// It has leases that no other member has.
         UnmergedLeases = "unmerged_leases",
+        /// The other servers cannot receive or answer some clients that this one serves.
+        CannotServe = "cannot_serve",
+        /// The other servers may soon stop serving, and this one is in better shape.
+        AtRisk = "at_risk",
+        /// The other servers have not reported whether they can serve clients.
+        UnknownState = "unknown_state",
     }
 }
 

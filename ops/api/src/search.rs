@@ -92,8 +92,17 @@ pub struct FoundSubnet {
     pub lease: String,
     /// The total number of addresses in the subnet's pools.
     pub size: u64,
-    /// The number of addresses available to new clients.
+    /// The number of free addresses that servers own, including those of unreachable servers.
     pub free: u64,
+    /// The number of addresses that new clients can get now.
+    #[serde(default)]
+    #[schema(required)]
+    pub available: u64,
+    /// The number of unassigned addresses that no client can get now, such as those of an
+    /// unreachable server.
+    #[serde(default)]
+    #[schema(required)]
+    pub held: u64,
     /// The increase in the number of addresses in use over the last 24 hours; null if there is not
     /// enough data yet.
     pub growth: Option<i64>,
@@ -153,6 +162,11 @@ pub struct AddressCounts {
     pub ended: u64,
     /// The number of unused, unreserved addresses that belong to a pool.
     pub unused: u64,
+    /// The number of `unused` addresses that no client can get now, such as those of an unreachable
+    /// server.
+    #[serde(default)]
+    #[schema(required)]
+    pub held: u64,
     /// The number of unused, unreserved addresses that are outside all pools.
     pub outside: u64,
 }

@@ -59,6 +59,22 @@ pub struct Pool {
     pub size: u64,
     /// The number of leases in each state.
     pub states: std::collections::BTreeMap<String, u64>,
-    /// The number of addresses that each server can assign to new clients, keyed by member ID.
+    /// The number of free addresses that each server owns, keyed by member ID.
     pub free: std::collections::BTreeMap<String, u64>,
+    /// The number of addresses that new clients can get now. Versions earlier than 0.4.0 omit this
+    /// field.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub available: Option<u64>,
+    /// The number of unassigned addresses that no client can get now, such as those of an
+    /// unreachable server.
+    #[serde(default)]
+    #[schema(required)]
+    pub held: u64,
+}
+
+impl Pool {
+    /// Returns the available addresses, or the free ones if the member's release does not tell.
+    pub fn available_or_free(&self) -> u64 {
+        self.available.unwrap_or_else(|| self.free.values().sum())
+    }
 }

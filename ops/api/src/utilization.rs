@@ -1,5 +1,6 @@
 //! The JSON shapes of `/v1/utilization`.
 
+use crate::open_enum::open_enum;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -59,14 +60,42 @@ pub struct Utilization {
     /// The number of pool addresses that are leased, reserved or held. If `size` is null, the
     /// number of active leases.
     pub used: u64,
-    /// The number of addresses available to new clients; null if `size` is null.
+    /// The number of free addresses that servers own, including those of unreachable servers; null
+    /// if `size` is null.
     pub free: Option<u64>,
+    /// The number of addresses that new clients can get now; null if `size` is null.
+    #[serde(default)]
+    #[schema(required)]
+    pub available: Option<u64>,
+    /// The number of unassigned addresses that no client can get now, such as those of an
+    /// unreachable server; null if `size` is null.
+    #[serde(default)]
+    #[schema(required)]
+    pub held: Option<u64>,
+    /// The state of the kind of client that is closest to being refused, over all pools that it can
+    /// use. `leasehold status` reports the same state.
+    #[serde(default)]
+    #[schema(required)]
+    pub level: UtilizationLevel,
     /// The number of active leases, including those outside the pools. On large sites, it may be up
     /// to a minute old.
     pub active_leases: u64,
-    /// When the pools are projected to run out, based on the median daily growth over the last
-    /// seven days, as a Unix timestamp; null if that is unknown or more than ten years away.
+    /// When the pools of the subnet or its shared network are projected to run out, based on the
+    /// daily growth over the last seven days, as a Unix timestamp; null if that is unknown or more
+    /// than ten years away.
     pub full_at: Option<u64>,
+}
+
+open_enum! {
+    /// How close clients are to being refused.
+    UtilizationLevel {
+        /// There is enough room.
+        Normal = "normal",
+        /// Less than 5% is available, or the pools will be full within two weeks.
+        RunningOut = "running_out",
+        /// Nothing is available.
+        Full = "full",
+    }
 }
 
 /// Past measurements, oldest first. Both lists end with the current utilization.
@@ -86,6 +115,6 @@ pub struct UtilizationPoint {
     pub at: u64,
     /// The number of addresses or prefixes in use.
     pub used: u64,
-    /// The number available to new clients; null if it is practically unlimited.
+    /// The number of free addresses or prefixes; null if it is practically unlimited.
     pub free: Option<u64>,
 }

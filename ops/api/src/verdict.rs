@@ -10,8 +10,8 @@ pub const PROBLEMS_PATH: &str = "/v1/problems";
 /// The health of the DHCP service, including a list of current problems.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Verdict {
-    /// True if at least one server is in service and nothing is preventing clients from obtaining
-    /// addresses.
+    /// True if at least one server is in service, the state of every reachable server is known,
+    /// and nothing is preventing clients from obtaining addresses.
     pub all_served: bool,
     /// A one-sentence summary of the health of the DHCP service.
     pub headline: String,
@@ -96,9 +96,9 @@ open_enum! {
         UnseenLeases = "unseen_leases",
         /// Addresses are kept back for a lost server or a lost journal.
         Wait = "wait",
-        /// A pool has no free address.
+        /// No pool that a kind of client can use has an available address.
         PoolFull = "pool_full",
-        /// A pool will be full within two weeks.
+        /// Those pools have less than 5% available, or will be full within two weeks.
         PoolFilling = "pool_filling",
         /// A limit that the operator has not set refuses clients.
         DefaultLimit = "default_limit",
@@ -120,12 +120,40 @@ open_enum! {
         Kerberos = "kerberos",
         /// Two clients may be using one address.
         Conflict = "conflict",
+        /// A reachable member does not report its state.
+        NoReport = "no_report",
+        /// A server cannot send replies to a relay agent.
+        NoRoute = "no_route",
+        /// Clients keep getting offers, and never request a lease.
+        OffersIgnored = "offers_ignored",
+        /// Less than 1 GB is left for a data directory.
+        DiskNearlyFull = "disk_nearly_full",
+        /// Disk writes are slow.
+        DiskSlow = "disk_slow",
+        /// A member has set damaged files aside.
+        DamagedFiles = "damaged_files",
+        /// A server has many lease records that no other member has.
+        Unreplicated = "unreplicated",
+        /// The link between two members is slow.
+        PeerLink = "peer_link",
+        /// A scheduled backup is overdue.
+        Backup = "backup",
+        /// Events cannot be delivered to a webhook.
+        Webhook = "webhook",
+        /// DNS updates have failed recently.
+        Dns = "dns",
+        /// Many admin API requests were refused.
+        AdminRefusals = "admin_refusals",
+        /// A member without its data was replaced automatically.
+        MemberReplaced = "member_replaced",
+        /// Many IPv6 leases have changed their DUID.
+        DuidChanges = "duid_changes",
     }
 }
 
 impl ProblemKind {
     /// All kinds that this release knows.
-    pub const ALL: [ProblemKind; 21] = [
+    pub const ALL: [ProblemKind; 35] = [
         ProblemKind::NoCluster,
         ProblemKind::Isolated,
         ProblemKind::Silent,
@@ -147,5 +175,19 @@ impl ProblemKind {
         ProblemKind::RelayCoverage,
         ProblemKind::Kerberos,
         ProblemKind::Conflict,
+        ProblemKind::NoReport,
+        ProblemKind::NoRoute,
+        ProblemKind::OffersIgnored,
+        ProblemKind::DiskNearlyFull,
+        ProblemKind::DiskSlow,
+        ProblemKind::DamagedFiles,
+        ProblemKind::Unreplicated,
+        ProblemKind::PeerLink,
+        ProblemKind::Backup,
+        ProblemKind::Webhook,
+        ProblemKind::Dns,
+        ProblemKind::AdminRefusals,
+        ProblemKind::MemberReplaced,
+        ProblemKind::DuidChanges,
     ];
 }
