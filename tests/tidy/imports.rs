@@ -19,6 +19,17 @@ const OURS: &[(&str, &[&str])] = &[
     ("ops-api", &["ops-config", "replication-ledger", "replication-member"]),
     ("ops-kea", &["ops-api", "ops-config", "ops-import", "replication-ledger", "server-wire"]),
     ("ops-oidc", &["ops-config"]),
+    (
+        "ops-status",
+        &[
+            "ops-api",
+            "ops-config",
+            "replication-ledger",
+            "replication-member",
+            "server-rules",
+            "server-wire",
+        ],
+    ),
     ("ops-tables", &["ops-api", "ops-config"]),
     (
         "ops-import",
@@ -82,6 +93,7 @@ const OURS: &[(&str, &[&str])] = &[
             "ops-kea",
             "ops-oidc",
             "ops-process-metrics",
+            "ops-status",
             "ops-tables",
             "server-net",
             "server-dns",
@@ -183,6 +195,7 @@ const PURE: &[(&str, &[&str])] = &[
     ("replication-ledger", &["serde", "triomphe"]),
     ("replication-member", &["serde"]),
     ("server-rules", &["serde", "thiserror"]),
+    ("ops-status", &["serde", "serde_json"]),
 ];
 
 /// Normal dependencies, and all kinds together, by crate.

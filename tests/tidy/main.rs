@@ -9,6 +9,7 @@ mod config_page;
 mod deviations;
 mod figures;
 mod imports;
+mod layers;
 mod limits;
 mod links;
 mod monitoring;

@@ -99,3 +99,53 @@ fn alerts_without_annotations_or_sections_are_rejected() {
     assert_rejected(check_alerts(&rules, ""), "differ in [\"Down\"]");
     assert_rejected(check_alerts(&rules, "### Down\n### Gone"), "differ in [\"Gone\"]");
 }
+
+/// Each kind of problem in `leasehold status`, and the alerts that it covers, without `Leasehold`.
+const IN_STATUS: &[(&str, &str)] = &[
+    ("silent", "NoServerServing Silent DiskFailed"),
+    ("no_contact", "MemberDown MemberMissing NoContact"),
+    ("member_replaced", "MemberReplaced"),
+    ("drained", "MemberDrained"),
+    ("isolated", "NoQuorum Isolated IsolatedServiceEnds PartnerMayServe"),
+    ("second_cluster", "SecondCluster"),
+    ("unreplicated", "JournalGrows"),
+    ("damaged_files", "FilesDamaged"),
+    ("backup", "BackupOverdue BackupNeverSucceeded"),
+    ("disk_slow", "DiskSlow"),
+    ("disk_nearly_full", "DiskNearlyFull"),
+    ("one_way", "OneWayContact"),
+    ("peer_link", "MemberFarAway LinkSlow"),
+    ("clock_skew", "ClockSkew"),
+    ("certificate", "CertificateEnds"),
+    ("pool_filling", "PoolNearlyFull AddressesHeld PrefixPoolNearlyFull PoolFillsUp"),
+    ("pool_full", "NoAddress NoIpv6Lease"),
+    ("unserved", "ClientsUnserved"),
+    ("default_limit", "DefaultLimitRefuses"),
+    ("conflict", "LeaseConflict"),
+    ("link", "LinkNotServed"),
+    ("webhook", "WebhookFails"),
+    ("dns", "DnsUpdatesFail"),
+    ("admin_refusals", "AdminCallsRefused"),
+    ("missing_family", "FamilyMissing"),
+    ("duid_changes", "DuidsChange"),
+];
+
+fn check_status(rules: &str, kinds: &str) -> Result<()> {
+    for alert in values(rules, "alert") {
+        let name = alert.trim_start_matches("Leasehold");
+        // `status` has a line for redundancy, and relay agents are no members.
+        if name == "NotRedundant" || name.starts_with("Relay") {
+            continue;
+        }
+        let kind = IN_STATUS.iter().find(|(_, alerts)| alerts.split(' ').any(|own| own == name));
+        let is_shown = kind.is_some_and(|(kind, _)| kinds.contains(&format!("= \"{kind}\",")));
+        ensure!(is_shown, "`leasehold status` has no problem for {alert}");
+    }
+    Ok(())
+}
+
+#[test]
+fn every_alert_is_also_a_problem_in_status() -> Result<()> {
+    assert_rejected(check_status("- alert: LeaseholdNew", ""), "no problem for LeaseholdNew");
+    check_status(&read(RULES)?, &read("ops/api/src/verdict.rs")?)
+}

@@ -5,7 +5,7 @@
 //! `files/` has the pages as plain HTML, CSS and JavaScript modules, and [`files`] embeds them.
 //! [`session`] makes and checks the cookie of a signed-in browser, [`links`] replace the token at
 //! the sign-in, and [`origin`] recognizes calls of foreign pages. [`replies`] counts the replies to
-//! clients, [`day`] keeps these counts for a day, and [`pools`] does the same with free addresses.
+//! clients, and [`day`] keeps these counts for a day.
 //! Lists are searched with [`terms`] and [`makers`], and sorted by [`ranking`]. [`address_map`] counts
 //! the addresses of a subnet.
 //!
@@ -18,7 +18,6 @@ pub mod latency;
 pub mod links;
 pub mod makers;
 pub mod origin;
-pub mod pools;
 pub mod ranking;
 pub mod replies;
 pub mod session;

@@ -1,68 +1,65 @@
-//! Answers the questions of other servers.
+//! Answers the questions of other members.
 
-use crate::feed::console_records::ConsoleRecords;
 use crate::history;
 use crate::http::auth::token_store::TokenStore;
 use crate::http::handlers::console::data as console_data;
 use crate::http::handlers::why;
+use crate::monitor::Monitor;
 use crate::questions::ServerQuestion;
-use crate::running_member::RunningMember;
-use crate::shared_records::SharedRecords;
-use crate::verdict::findings::PacketPath;
 use std::sync::Arc;
 use storage::encoding;
 
-/// Answers a question of another server or of this one. The result is empty if there is no answer.
-pub(crate) fn answer(
-    question: &[u8],
-    path: &PacketPath,
-    running: &RunningMember,
-    records: &ConsoleRecords,
-    console_url: &str,
-    common: &CommonAnswers,
-) -> Vec<u8> {
-    match encoding::decode(question, "a question") {
-        Ok(ServerQuestion::Why(question)) => why::answer(&question, &path.recent, running),
-        Ok(ServerQuestion::Why6(question)) => {
-            why::v6::answer(&question, path.recent6.as_deref(), running)
-        }
-        Ok(ServerQuestion::History(question)) => {
-            history::copy::answer(&question, running).unwrap_or_default()
-        }
-        Ok(ServerQuestion::Replies) => console_data::answer(records),
-        Ok(ServerQuestion::ConsoleUrl) => console_url.into(),
-        Ok(ServerQuestion::TokenFile | ServerQuestion::Records(_)) => common.answer(question),
-        Ok(ServerQuestion::Findings) => path.answer(running),
-        Ok(ServerQuestion::RelaySources) => {
-            path.recent.relay_sources.all().iter().flat_map(|source| source.octets()).collect()
-        }
-        Ok(ServerQuestion::RelaySources6) => {
-            let sources = path.recent6.iter().flat_map(|recent| recent.relay_sources.all());
-            sources.flat_map(|source| source.octets()).collect()
-        }
-        Ok(ServerQuestion::Paths(cursor)) => {
-            path.paths.answer(cursor, [path.has_ipv4, path.recent6.is_some()], running)
-        }
-        Err(_) => Vec::new(),
-    }
-}
-
-/// Answers the questions that need no knowledge of clients. A witness answers only these.
-pub(crate) struct CommonAnswers {
+/// The parts of a member that have the answers.
+pub(crate) struct Answers {
+    pub(crate) monitor: Arc<Monitor>,
     pub(crate) tokens: Arc<TokenStore>,
-    pub(crate) shared: Arc<SharedRecords>,
+    pub(crate) console_url: String,
 }
 
-impl CommonAnswers {
-    pub(crate) fn answer(&self, question: &[u8]) -> Vec<u8> {
-        match encoding::decode(question, "a question") {
-            Ok(ServerQuestion::TokenFile) => {
+impl Answers {
+    /// Answers all questions from now on. On a server, the packet path must have started.
+    pub(crate) fn install(self) {
+        let member = self.monitor.sources.running.member.clone();
+        member.on_question(Arc::new(move |question| {
+            self.answer(&question).unwrap_or_default().into()
+        }));
+    }
+
+    /// Returns `None` for an unknown question, and at a witness for one about clients.
+    fn answer(&self, question: &[u8]) -> Option<Vec<u8>> {
+        let monitor = &self.monitor;
+        let (sources, running) = (&monitor.sources, &monitor.sources.running);
+        Some(match (encoding::decode(question, "a question").ok()?, monitor.path.get()) {
+            (ServerQuestion::Findings, _) => monitor.findings().encode(),
+            (ServerQuestion::TokenFile, _) => {
                 self.tokens.in_force().others.to_toml().unwrap_or_default().into()
             }
-            Ok(ServerQuestion::Records(request)) => {
-                encoding::encode(&self.shared.respond(&request))
+            (ServerQuestion::Records(request), _) => {
+                encoding::encode(&sources.shared.respond(&request))
             }
-            _ => Vec::new(),
-        }
+            (_, None) => return None,
+            (ServerQuestion::Why(question), Some(path)) => {
+                why::answer(&question, &path.recent, running)
+            }
+            (ServerQuestion::Why6(question), Some(path)) => {
+                why::v6::answer(&question, path.recent6.as_deref(), running)
+            }
+            (ServerQuestion::History(question), _) => {
+                history::copy::answer(&question, running).unwrap_or_default()
+            }
+            (ServerQuestion::Replies, _) => console_data::answer(&sources.records),
+            (ServerQuestion::ConsoleUrl, _) => self.console_url.clone().into(),
+            (ServerQuestion::RelaySources, Some(path)) => {
+                path.recent.relay_sources.all().iter().flat_map(|source| source.octets()).collect()
+            }
+            (ServerQuestion::RelaySources6, Some(path)) => {
+                let sources = path.recent6.iter().flat_map(|recent| recent.relay_sources.all());
+                sources.flat_map(|source| source.octets()).collect()
+            }
+            (ServerQuestion::Paths(cursor), Some(path)) => {
+                let families = path.sockets.sections.each_ref().map(Option::is_some);
+                monitor.coverage.own.answer(cursor, families, running)
+            }
+        })
     }
 }

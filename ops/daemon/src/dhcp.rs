@@ -1,16 +1,13 @@
 //! Starts the packet path of a server, from `[dhcp]` and `[dhcp6]` of member.toml.
 
-use crate::answers::{self, CommonAnswers};
 use crate::error::ServeError;
-use crate::feed::console_records::ConsoleRecords;
 use crate::feed::dhcpd_log;
-use crate::redundancy::report::OwnPaths;
-use crate::running_member::RunningMember;
-use crate::verdict::findings::PacketPath;
+use crate::monitor::Monitor;
+use crate::monitor::findings::{PacketPath, Sockets};
 use ops_config::MemberConfig;
 use server_net::{ListenError, Listeners, NetConfig, OfferTable, PacketThreads, Rates, Service};
 use server_rules::MemberFacts;
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 /// Binds the sockets. A witness has none.
@@ -45,16 +42,14 @@ pub(crate) fn server_id(config: &MemberConfig) -> Ipv4Addr {
     config.dhcp.as_ref().map_or(Ipv4Addr::UNSPECIFIED, |dhcp| dhcp.server_id)
 }
 
-/// Serves the sockets, and answers the questions of other servers about clients.
+/// Serves the sockets, and lets the monitor read the packet path.
 pub(crate) fn serve(
     config: &MemberConfig,
     listeners: Listeners,
-    running: &RunningMember,
-    records: &Arc<ConsoleRecords>,
-    common: CommonAnswers,
+    monitor: &Monitor,
     offers: Arc<OfferTable>,
-    paths: OwnPaths,
 ) -> Result<PacketThreads, ServeError> {
+    let (running, paths) = (&monitor.sources.running, &monitor.coverage.own);
     let me = MemberFacts {
         id: config.id,
         server_identifier: server_id(config),
@@ -67,30 +62,17 @@ pub(crate) fn serve(
         .with_dhcpd_log(log)
         .with_path_log(config.relay_coverage.then(|| Arc::clone(&paths.log)));
     paths.follow(running);
-    let mut listen = Vec::new();
     if let Some(dhcp) = &config.dhcp {
         service = service.with_rates(Rates::default().within(dhcp.rates));
-        listen
-            .extend(dhcp.listen.iter().filter(|_| dhcp.vrf.is_none()).copied().map(SocketAddr::V4));
     }
     if let Some(dhcp6) = &config.dhcp6 {
         service = service.with_rates6(Rates::default().within(dhcp6.rates));
-        listen.extend(
-            dhcp6.listen.iter().filter(|_| dhcp6.vrf.is_none()).copied().map(SocketAddr::V6),
-        );
     }
-    let path = PacketPath {
+    monitor.path.get_or_init(|| PacketPath {
         recent: service.recent_clients(),
         recent6: config.dhcp6.as_ref().map(|_| service.recent_clients6()),
-        has_ipv4: config.dhcp.is_some(),
         health: service.socket_health(),
-        listen,
-        paths,
-    };
-    let (backend, records) = (running.clone(), Arc::clone(records));
-    let console_url = config.console_url();
-    running.member.on_question(Arc::new(move |question| {
-        answers::answer(&question, &path, &backend, &records, &console_url, &common).into()
-    }));
+        sockets: Sockets::of(config, listeners.route_check()),
+    });
     server_net::run(listeners, Arc::new(service)).map_err(ServeError::Dhcp)
 }

@@ -1,12 +1,13 @@
 //! # ops-daemon: the process of a running member
 //!
-//! [`serve`] starts and stops everything. [`http`] is the admin port. `feed` has the consumers of
-//! committed events, [`tls`] the certificates, [`metrics`] the recorder, and [`process`] the log,
-//! signals and systemd.
+//! [`serve`] starts and stops everything. [`http`] is the admin port, and [`metrics`] the recorder.
+//! Both show what `monitor` gathers for `ops-status`. `feed` has the consumers of committed events,
+//! [`tls`] the certificates, and [`process`] the log and systemd.
 //!
 //! Consider before a change:
 //! - Decisions of the DHCP protocol belong into `server-rules`. RocksDB and openraft are not used
 //!   directly.
+//! - Modules import only those of lower layers. `tests/tidy/layers.rs` has the order.
 
 mod answers;
 pub mod bootstrap;
@@ -22,28 +23,26 @@ mod golden;
 mod handover;
 mod history;
 pub mod http;
-mod inventory;
 mod last_backup;
 mod makers;
 mod measurements;
 pub mod metrics;
+mod monitor;
+mod peers;
 pub mod process;
 mod questions;
 mod read_retry;
-mod redundancy;
 mod rejoin;
 mod reload;
 pub mod restore;
 mod running_member;
 pub mod runtime;
+mod scan;
 pub mod secrets;
 pub mod serve;
 mod shared_records;
 mod state_file;
 pub mod tls;
-mod usage;
-mod usage6;
-mod verdict;
 mod waits;
 
 pub use storage::private_file;

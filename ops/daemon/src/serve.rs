@@ -5,7 +5,7 @@
 //! first transfers the lead and its clients. Then it stops DHCP, replication and the admin API, in this order. A
 //! part that does not stop before its timeout is abandoned. Like a crash, this loses no data.
 
-use crate::answers::CommonAnswers;
+use crate::answers::Answers;
 use crate::bootstrap::Bootstrap;
 use crate::config_source::ConfigSource;
 use crate::data_directory::DataDirectory;
@@ -21,13 +21,14 @@ use crate::http::port::{self, Port};
 use crate::http::router::router;
 use crate::http::state::Api;
 use crate::http::{kea, local_socket};
-use crate::inventory::{self, Inventory};
 use crate::metrics::member_gauges::MemberGauges;
 use crate::metrics::pool_gauges::PoolGauges;
 use crate::metrics::{self, Counted};
+use crate::monitor::coverage::CoverageWatch;
+use crate::monitor::readings::Meter;
+use crate::monitor::{Monitor, Sources};
 use crate::process::audit_hook::AuditHook;
 use crate::process::{descriptors, events, service_manager, targets};
-use crate::redundancy::watch::{self as coverage_watch, CoverageWatch};
 use crate::rejoin::Rejoin;
 use crate::reload::Reload;
 use crate::running_member::RunningMember;
@@ -97,7 +98,7 @@ pub enum Ended {
 pub async fn serve(
     config: MemberConfig,
     source: ConfigSource,
-    Counted { metrics, replies }: Counted,
+    Counted { metrics, replies, taps }: Counted,
     audit: AuditHook,
     admin_runtime: &Handle,
     stop: impl Future<Output = ()> + Send,
@@ -143,25 +144,28 @@ pub async fn serve(
     let record_files = Arc::new(RecordFiles::open(&config, Arc::clone(&replies), runtime::now()));
     let shared = Arc::clone(&record_files.records);
     audit.attach(shared.recorder());
-    let common = CommonAnswers { tokens: Arc::clone(&tokens), shared: Arc::clone(&shared) };
     let records = Arc::new(ConsoleRecords::new(replies));
     let offers = Arc::new(OfferTable::new(OfferLimits::default()));
-    let inventory = Arc::new(Inventory::default());
-    let coverage = Arc::new(CoverageWatch::open(&config));
+    let sources = Sources {
+        running: running.clone(),
+        records: Arc::clone(&records),
+        shared: Arc::clone(&shared),
+        certificates: certificates.clone(),
+        rejoin: Rejoin::new(config.data_dir.clone(), config.written_id),
+        bootstrap: bootstrap.as_ref().map(|bootstrap| Arc::clone(&bootstrap.state)),
+    };
+    let monitor = Monitor::new(sources, CoverageWatch::open(&config), Meter::new(taps));
     let (packets, requestors) = match listeners {
         Some(listeners) => {
-            let (offers, paths) = (Arc::clone(&offers), coverage.own.clone());
-            let packets =
-                dhcp::serve(&config, listeners, &running, &records, common, offers, paths)?;
+            let packets = dhcp::serve(&config, listeners, &monitor, Arc::clone(&offers))?;
             let me = AnsweringMember { id: config.id, server_identifier: dhcp::server_id(&config) };
             let requestors = leasequery.map(|leasequery| leasequery.serve(me, &running));
             (Some(packets), requestors.transpose()?)
         }
-        None => {
-            running.member.on_question(Arc::new(move |question| common.answer(&question).into()));
-            (None, None)
-        }
+        None => (None, None),
     };
+    let console_url = config.console_url();
+    Answers { monitor: Arc::clone(&monitor), tokens: Arc::clone(&tokens), console_url }.install();
     let callers = Callers::new(Arc::clone(&tokens), running.clone());
     let callers = Arc::new(callers.with_single_sign_on(SingleSignOn::of(&config)));
     let (stop_admin, stopping) = watch::channel(false);
@@ -170,20 +174,18 @@ pub async fn serve(
         metrics: metrics.clone(),
         records: records.clone(),
         shared: Arc::clone(&shared),
-        overview: Arc::default(),
+        monitor: Arc::clone(&monitor),
         pools: PoolGauges::default(),
         members: MemberGauges::default(),
         reconfigurer: packets.as_ref().map(|it| it.reconfigurer()).unwrap_or_default(),
-        inventory: Arc::clone(&inventory),
-        coverage: Arc::clone(&coverage),
         network: Arc::default(),
         callers: Arc::clone(&callers),
         certificates: certificates.clone(),
         console_url: config.admin.listen.ip().is_unspecified().then(|| config.console_url()),
         stopping: stopping.clone(),
         data_dir: config.data_dir.clone(),
-        bootstrap: bootstrap.as_ref().map(|bootstrap| Arc::clone(&bootstrap.state)),
-        rejoin: Rejoin::new(config.data_dir.clone(), config.written_id),
+        bootstrap: monitor.sources.bootstrap.clone(),
+        rejoin: monitor.sources.rejoin.clone(),
     };
     let forming = bootstrap.map(|bootstrap| admin_runtime.spawn(bootstrap.run(api.clone())));
     let port_at = |address, socket, router| {
@@ -216,18 +218,13 @@ pub async fn serve(
         // Listeners may read and write much. They must not delay messages between members.
         admin_runtime.spawn(keep_metrics(metrics)),
         admin_runtime.spawn(token_keeper::run(callers)),
-        admin_runtime.spawn(coverage_watch::run(Arc::clone(&coverage), running.clone())),
+        admin_runtime.spawn(Arc::clone(&monitor).run(config.data_dir.clone())),
         admin_runtime.spawn(exchange::run(shared, running.clone())),
         admin_runtime.spawn(Arc::clone(&record_files).run()),
-        admin_runtime.spawn(inventory::tasks::run(
-            inventory,
-            running.clone(),
-            config.data_dir.clone(),
-        )),
         admin_runtime.spawn(webhooks::run(running.clone())),
         admin_runtime.spawn(history::copy::run(running.clone())),
         admin_runtime.spawn(history::repair::run(running.clone())),
-        admin_runtime.spawn(console_records::count(running.clone(), records.clone())),
+        admin_runtime.spawn(console_records::count(records.clone())),
         admin_runtime.spawn(console_records::follow(running.clone(), records)),
         admin_runtime.spawn(lease_log::run(running.clone(), config.log.leases, config.log.leases6)),
         tokio::spawn(watch_disk(config.data_dir.clone())),
@@ -254,9 +251,9 @@ pub async fn serve(
     forming.iter().for_each(JoinHandle::abort);
     running.member.on_bootstrap(None);
     // Only while this server runs can it be seen to miss a relay agent.
-    let _ = tokio::time::timeout(HAND_OVER_DEADLINE / 2, coverage.refresh(&running)).await;
-    let member_of_coverage = running.clone();
-    let stored = tokio::task::spawn_blocking(move || coverage.store(&member_of_coverage));
+    let _ = tokio::time::timeout(HAND_OVER_DEADLINE / 2, monitor.coverage.refresh(&running)).await;
+    let stored =
+        tokio::task::spawn_blocking(move || monitor.coverage.store(&monitor.sources.running));
     if ended == Ended::Stopped {
         let suspended = running.member.suspend_drain_if_last();
         within("the handover to a drained server", SUSPENSION_DEADLINE, suspended).await;

@@ -10,7 +10,7 @@ use std::io;
 
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
-    /// Exit with status 1 if a problem is preventing clients from being served
+    /// Exit with status 1 unless all clients are known to be served
     #[arg(long)]
     check: bool,
     #[command(flatten)]

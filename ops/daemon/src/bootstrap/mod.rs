@@ -12,8 +12,8 @@ pub use protocol::BootstrapSecret;
 use crate::bootstrap_state::BootstrapState;
 use crate::error::{ServeError, chain};
 use crate::http::error::ApiError;
+use crate::http::handlers::config;
 use crate::http::handlers::config::brake::Brake;
-use crate::http::handlers::{cluster, config};
 use crate::http::state::Api;
 use crate::process::{events, targets};
 use crate::rejoin;
@@ -220,7 +220,7 @@ impl Bootstrap {
                     if self.state.is_new_reason(&caller.name, &reason) {
                         let name = &caller.name;
                         // Refusals are normal while the cluster is forming.
-                        if cluster::shown(api).config_revision > 0 {
+                        if api.monitor.cluster().config_revision > 0 {
                             tracing::warn!(target: targets::SERVE, event = events::BOOTSTRAP_REFUSED, name, reason);
                         } else {
                             tracing::info!(target: targets::SERVE, event = events::BOOTSTRAP_REFUSED, name, reason);
@@ -242,7 +242,7 @@ impl Bootstrap {
             named.peek().is_some() && named.all(|it| it.removed)
         });
         let is_invited = member.is_invited(name);
-        if decisions::admits(caller, &cluster::shown(api), was_removed && !is_invited)?
+        if decisions::admits(caller, &api.monitor.cluster(), was_removed && !is_invited)?
             && !is_invited
         {
             member.invite(name, REPLACEMENT_TIME).await;

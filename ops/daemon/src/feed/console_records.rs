@@ -1,16 +1,15 @@
-//! Records for the console, in memory: a day of replies, free addresses and events.
+//! Records for the console, in memory: a day of replies and events.
 
 use super::event_reader::EventReader;
 use super::recent_events::RecentEvents;
 use crate::running_member::RunningMember;
-use crate::runtime::now;
+use crate::runtime::{lock, now};
 use ops_api::console::ClusterEvent;
 use ops_api::events::EventEntry;
 use ops_console::day::{Day, Interval};
-use ops_console::pools::{PoolDays, Trend};
 use ops_console::replies::ReplyCounters;
-use replication_ledger::{EventId, LedgerView, MemberId, VpnRange};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use replication_ledger::{EventId, LedgerView, MemberId};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use storage::EventPage;
 
@@ -29,7 +28,6 @@ const READ_PAUSE: Duration = Duration::from_millis(2);
 pub(crate) struct ConsoleRecords {
     replies: Arc<ReplyCounters>,
     day: Mutex<Day>,
-    pools: Mutex<PoolDays<VpnRange>>,
     events: Mutex<RecentEvents>,
 }
 
@@ -37,7 +35,7 @@ impl ConsoleRecords {
     /// Starts with the present time.
     pub(crate) fn new(replies: Arc<ReplyCounters>) -> ConsoleRecords {
         let day = Mutex::new(Day::new(now().seconds(), replies.totals()));
-        ConsoleRecords { replies, day, pools: Mutex::default(), events: Mutex::default() }
+        ConsoleRecords { replies, day, events: Mutex::default() }
     }
 
     /// Returns the replies of the last day.
@@ -45,9 +43,9 @@ impl ConsoleRecords {
         lock(&self.day).intervals(now().seconds(), self.replies.totals())
     }
 
-    /// Returns the trend of a pool with so many free addresses.
-    pub(crate) fn trend(&self, pool: &VpnRange, free: u64) -> Trend {
-        lock(&self.pools).trend(pool, free, now().seconds())
+    /// Returns when a member was shut down, unless it has started since.
+    pub(crate) fn stopped_at(&self, member: MemberId) -> Option<u64> {
+        lock(&self.events).stopped_at(member)
     }
 
     /// Returns the events of the cluster, the newest first.
@@ -56,37 +54,12 @@ impl ConsoleRecords {
     }
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-/// Counts the addresses of each pool that new clients can get.
-pub(crate) fn free_addresses(backend: &RunningMember) -> Vec<(VpnRange, u64)> {
-    backend.read(|view| {
-        let globals = view.globals();
-        let servers = globals.servers().filter(|(_, member)| !member.removed);
-        let servers: Vec<MemberId> = servers.map(|(id, _)| id).collect();
-        let free = |pool| servers.iter().map(|id| view.free_count(*id, pool)).sum();
-        globals.settings.pools().map(|pool| (pool, free(pool))).collect()
-    })
-}
-
-/// Records replies and free addresses, for as long as the member runs.
-pub(crate) async fn count(running: RunningMember, records: Arc<ConsoleRecords>) {
+/// Records replies, for as long as the member runs.
+pub(crate) async fn count(records: Arc<ConsoleRecords>) {
     let mut ticks = tokio::time::interval(COUNT_INTERVAL);
     loop {
         ticks.tick().await;
-        let now = now().seconds();
-        lock(&records.day).record(now, records.replies.totals());
-        if !lock(&records.pools).is_due(now) {
-            continue;
-        }
-        let backend = running.clone();
-        let counted = tokio::task::spawn_blocking(move || free_addresses(&backend)).await;
-        match counted {
-            Ok(free) => lock(&records.pools).record(now, free),
-            Err(panic) => std::panic::resume_unwind(panic.into_panic()),
-        }
+        lock(&records.day).record(now().seconds(), records.replies.totals());
     }
 }
 

@@ -82,6 +82,16 @@ impl RecentEvents {
         losses.any(|known| known.until.is_none_or(|until| until >= time))
     }
 
+    /// Returns when a member was shut down, unless it has started since.
+    pub(crate) fn stopped_at(&self, member: MemberId) -> Option<u64> {
+        let mut events = self.0.iter().rev().map(|known| &known.event);
+        let newest = events.find(|event| {
+            event.member == Some(member.0)
+                && matches!(&*event.kind, "member_started" | "member_stopped")
+        })?;
+        (newest.kind == "member_stopped").then_some(newest.at)
+    }
+
     /// The losses of this member, the newest first.
     fn losses_of(&mut self, member: MemberId) -> impl Iterator<Item = &mut ClusterEvent> {
         let is_loss = move |known: &&mut ClusterEvent| {

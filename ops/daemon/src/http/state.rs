@@ -3,13 +3,11 @@
 use super::auth::callers::Callers;
 use super::error::ApiError;
 use super::handlers::network::NetworkState;
-use super::handlers::overview::OverviewCache;
 use crate::bootstrap_state::BootstrapState;
 use crate::feed::console_records::ConsoleRecords;
-use crate::inventory::Inventory;
 use crate::metrics::member_gauges::MemberGauges;
 use crate::metrics::pool_gauges::PoolGauges;
-use crate::redundancy::watch::CoverageWatch;
+use crate::monitor::Monitor;
 use crate::rejoin::Rejoin;
 use crate::running_member::RunningMember;
 use crate::shared_records::SharedRecords;
@@ -34,15 +32,11 @@ pub(crate) struct Api {
     pub(crate) records: Arc<ConsoleRecords>,
     /// The records that all members copy from each other.
     pub(crate) shared: Arc<SharedRecords>,
-    /// The results that polling callers share.
-    pub(crate) overview: Arc<OverviewCache>,
-    /// Cached lease counts and utilization.
-    pub(crate) inventory: Arc<Inventory>,
+    /// The evidence about the service, and its assessment.
+    pub(crate) monitor: Arc<Monitor>,
     /// The gauges of the pools.
     pub(crate) pools: PoolGauges,
     pub(crate) members: MemberGauges,
-    /// The reports for the redundancy check.
-    pub(crate) coverage: Arc<CoverageWatch>,
     /// The objects of network.toml.
     pub(crate) network: Arc<NetworkState>,
     /// Everybody who may call.

@@ -6,21 +6,21 @@ mod backup_timer;
 pub(crate) mod member_gauges;
 pub(crate) mod old_names;
 pub(crate) mod pool_gauges;
-mod pool_totals;
 
 use crate::disk_space::DiskSpace;
 use crate::error::ServeError;
 use crate::last_backup;
 use crate::measurements::own_settled_index;
+use crate::monitor::overview::Overview;
+use crate::monitor::readings::{TapRecorder, Taps};
 use crate::running_member::RunningMember;
-use crate::usage::usage;
-use crate::usage6::usage6;
+use crate::scan::count_states;
 use ::metrics::{Unit, counter, describe_counter, describe_gauge, gauge};
 use member_gauges::MemberGauges;
 use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
-use ops_api::redundancy::Redundancy;
-use ops_api::verdict::{ProblemKind, Verdict};
+use ops_api::verdict::ProblemKind;
 use ops_console::replies::{ReplyCounters, ReplyRecorder};
+use ops_status::Assessment;
 use pool_gauges::PoolGauges;
 use replication_ledger::LedgerView;
 use std::path::Path;
@@ -43,6 +43,8 @@ pub struct Counted {
     pub metrics: PrometheusHandle,
     /// The replies to clients, for the console.
     pub replies: Arc<ReplyCounters>,
+    /// The values that alerts test, for `status`.
+    pub(crate) taps: Taps,
 }
 
 /// Installs the recorder. Earlier counts are lost.
@@ -65,11 +67,12 @@ pub fn install() -> Result<Counted, ServeError> {
     let metrics = recorder.handle();
     let recorder = ReplyRecorder::new(recorder);
     let replies = recorder.counters();
-    ::metrics::set_global_recorder(recorder).map_err(|_| twice)?;
+    let taps = Taps::new();
+    ::metrics::set_global_recorder(TapRecorder(recorder, taps.clone())).map_err(|_| twice)?;
     describe();
     start_counters_of_alerts();
     old_names::start();
-    Ok(Counted { metrics, replies })
+    Ok(Counted { metrics, replies, taps })
 }
 
 /// Prometheus does not see the first increment of a counter that it has not read before. So the
@@ -182,7 +185,8 @@ fn describe() {
     );
     gauge(
         "leasehold_problems",
-        "Number of problems that `leasehold status` reports on this member, by kind.",
+        "Number of problems that `leasehold status` reports on this member, by kind. Faults that \
+         another member reports about itself are counted only by that member.",
     );
     gauge("leasehold_redundant", "1 if any one member can be stopped without affecting clients.");
     gauge(
@@ -203,8 +207,13 @@ fn describe() {
     gauge("leasehold_pool_leased", "Number of active leases in a pool.");
     gauge(
         "leasehold_pool_available",
-        "Number of addresses or prefixes in a pool that are available to new clients, across all \
+        "Number of addresses or prefixes in a pool that new clients can get now, across all \
          servers.",
+    );
+    gauge(
+        "leasehold_pool_held",
+        "Number of unassigned addresses or prefixes in a pool that no client can get now, such as \
+         those of an unreachable server.",
     );
     gauge("leasehold_addresses", "Number of leases in a pool, by state.");
     gauge(
@@ -237,8 +246,10 @@ pub(crate) fn refresh(
     backend: &RunningMember,
     pools: &PoolGauges,
     members: &MemberGauges,
-    redundancy: &Redundancy,
+    overview: &Overview,
 ) {
+    let redundancy = &overview.assessment.redundancy;
+    show_verdict(&overview.assessment);
     gauge!("leasehold_build_info", "version" => env!("CARGO_PKG_VERSION")).set(1.0);
     let status = backend.status();
     for mode in ["quorum", "isolated", "silent", "sole"] {
@@ -267,15 +278,15 @@ pub(crate) fn refresh(
     counter!("leasehold_lease_conflicts_total").absolute(conflicts);
     // Alerts use the highest free count of all members, so missing leases would hide a full pool.
     if backend.incomplete().is_none() {
-        pools.show(usage(backend), usage6(backend));
+        pools.show(overview.capacity.pools().map(|used| (used, count_states(backend, used.pool))));
     }
 }
 
 /// Shows the verdict on the service.
-pub(crate) fn show_verdict(verdict: &Verdict) {
+fn show_verdict(Assessment { verdict, exported, .. }: &Assessment) {
     gauge!("leasehold_all_served").set(one_if(verdict.all_served));
     for kind in ProblemKind::ALL {
-        let count = verdict.items.iter().filter(|problem| problem.kind == kind).count();
+        let count = exported.iter().filter(|other| **other == kind).count();
         gauge!("leasehold_problems", "kind" => kind.to_string()).set(count as f64);
     }
 }

@@ -4,139 +4,117 @@
 //! addresses would stay, and no alert would report that the subnet is full. So such gauges are set
 //! to zero.
 
-use super::pool_totals::PoolTotals;
-use crate::usage::PoolUsage;
-use crate::usage6::{Pool6, PoolUsage6};
+use crate::runtime::lock;
+use crate::scan::StateCounts;
 use metrics::{Gauge, gauge};
-use replication_ledger::{BindingState, MemberId, Prefix, VpnRange};
+use ops_api::utilization::UtilizationKind::{PrefixPool, Subnet4, Subnet6};
+use ops_status::capacity::PoolUse;
+use replication_ledger::BindingState;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
-/// One number of a pool.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Count {
-    /// Bindings in this state, by its position in [`BindingState::ALL`].
-    Bindings(usize),
-    /// Free addresses of this server.
-    Free(MemberId),
-    /// Prefixes that wait for those of another length.
-    Waiting,
+/// Everything from which the labels of a pool's gauges follow.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Labels {
+    kind: &'static str,
+    /// For Prometheus, an empty label is a missing one. So sites without VPNs have no such label.
+    vpn: String,
+    subnet: String,
+    pool: String,
+    name: String,
+    owners: Vec<String>,
 }
 
-/// A pool with its subnet or VPN.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Pool {
-    Ipv4(Prefix, VpnRange),
-    Ipv6(String, Pool6),
-}
-
-type Gauges = BTreeMap<(Pool, Count), Gauge>;
-
-/// The gauges that were set last. Clones share them.
+/// The gauges that were set last, by pool. Clones share them.
 #[derive(Clone, Default)]
-pub(crate) struct PoolGauges(Arc<Mutex<Gauges>>, Arc<Mutex<PoolTotals>>);
+pub(crate) struct PoolGauges(Arc<Mutex<BTreeMap<Labels, Vec<Gauge>>>>);
 
 impl PoolGauges {
     /// Shows the use of all pools.
-    pub(crate) fn show(&self, pools: Vec<PoolUsage>, pools6: Vec<PoolUsage6>) {
-        self.1.lock().unwrap_or_else(PoisonError::into_inner).show(&pools, &pools6);
-        let mut present = Gauges::new();
-        for PoolUsage { vpn, subnet, pool, states, free, .. } in pools {
-            let (prefix, range) = (subnet.to_string(), pool.addresses().to_string());
-            // For Prometheus, an empty label is a missing one. So sites without VPNs have no such
-            // label.
-            let vpn = vpn.unwrap_or_default();
-            for (place, (state, count)) in BindingState::ALL.iter().zip(states).enumerate() {
-                let state = state.to_string();
-                let (vpn, prefix, range) = (vpn.clone(), prefix.clone(), range.clone());
-                let gauge = gauge!("leasehold_addresses", "vpn" => vpn, "subnet" => prefix, "pool" => range, "state" => state);
-                gauge.set(count as f64);
-                present.insert((Pool::Ipv4(subnet, pool), Count::Bindings(place)), gauge);
-            }
-            for (owner, count) in free {
-                let label = owner.to_string();
-                let (vpn, prefix, range) = (vpn.clone(), prefix.clone(), range.clone());
-                let gauge = gauge!("leasehold_free_addresses", "vpn" => vpn, "subnet" => prefix, "pool" => range, "owner" => label);
-                gauge.set(count as f64);
-                present.insert((Pool::Ipv4(subnet, pool), Count::Free(owner)), gauge);
-            }
+    pub(crate) fn show<'c>(&self, pools: impl Iterator<Item = (PoolUse<'c>, StateCounts)>) {
+        let current = pools.map(|(used, states)| (Labels::of(used), (used, states)));
+        let current: BTreeMap<Labels, _> = current.collect();
+        let mut shown = lock(&self.0);
+        // This comes first, because a renamed pool keeps some of its gauges.
+        let gone = shown.iter().filter(|(labels, _)| !current.contains_key(labels));
+        gone.flat_map(|(_, gauges)| gauges).for_each(|gauge| gauge.set(0.0));
+        let set = |(labels, (used, states)): (Labels, _)| {
+            let values = labels.values(used, states);
+            values.iter().for_each(|(gauge, value)| gauge.set(*value as f64));
+            (labels, values.into_iter().map(|(gauge, _)| gauge).collect())
+        };
+        *shown = current.into_iter().map(set).collect();
+    }
+}
+
+impl Labels {
+    fn of(PoolUse { pool, about, counts, .. }: PoolUse<'_>) -> Labels {
+        let (kind, subnet) = match about.kind {
+            Subnet4 => ("ipv4", about.prefix.clone()),
+            Subnet6 => ("ipv6", about.prefix.clone()),
+            PrefixPool => ("prefix", String::new()),
+        };
+        Labels {
+            kind,
+            vpn: about.vpn.clone().unwrap_or_default(),
+            subnet,
+            pool: pool.label.clone(),
+            name: about.name.clone().unwrap_or_default(),
+            owners: counts.owned.keys().map(ToString::to_string).collect(),
         }
-        pools6.into_iter().for_each(|usage| show6(usage, &mut present));
-        let mut shown = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let earlier = std::mem::replace(&mut *shown, present);
-        let gone = earlier.into_iter().filter(|(count, _)| !shown.contains_key(count));
-        gone.for_each(|(_, gauge)| gauge.set(0.0));
     }
-}
 
-fn show6(PoolUsage6 { vpn, pool, states, free, waiting, .. }: PoolUsage6, present: &mut Gauges) {
-    let vpn = vpn.unwrap_or_default();
-    let (kind, subnet, name) = match &pool {
-        Pool6::Addresses { subnet, range } => ("address", subnet.to_string(), range.to_string()),
-        Pool6::Prefixes(name) => ("prefix", String::new(), name.clone()),
-    };
-    let mut set = |which, gauge: Gauge, count: u64| {
-        gauge.set(count as f64);
-        present.insert((Pool::Ipv6(vpn.clone(), pool.clone()), which), gauge);
-    };
-    for (place, (state, count)) in BindingState::ALL.iter().zip(states).enumerate() {
-        let (vpn, subnet, name, state) =
-            (vpn.clone(), subnet.clone(), name.clone(), state.as_str());
-        let gauge = gauge!("leasehold_leases6", "vpn" => vpn, "kind" => kind, "subnet" => subnet, "pool" => name, "state" => state);
-        set(Count::Bindings(place), gauge, count);
-    }
-    let is_delegated = matches!(pool, Pool6::Prefixes(_));
-    for (owner, count) in free {
-        let (vpn, subnet, name, id) =
-            (vpn.clone(), subnet.clone(), name.clone(), owner.to_string());
-        let gauge = if is_delegated {
-            gauge!("leasehold_free_prefixes", "vpn" => vpn, "pool" => name, "owner" => id)
-        } else {
-            gauge!("leasehold_free_addresses6", "vpn" => vpn, "subnet" => subnet, "pool" => name, "owner" => id)
-        };
-        set(Count::Free(owner), gauge, count);
-    }
-    if is_delegated {
-        let vpn = vpn.clone();
-        let gauge = gauge!("leasehold_waiting_prefixes", "vpn" => vpn, "pool" => name);
-        set(Count::Waiting, gauge, waiting);
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use metrics_exporter_prometheus::PrometheusBuilder;
-    use replication_ledger::AddressRange;
-    use std::net::Ipv4Addr;
-
-    #[test]
-    fn a_pool_that_is_gone_has_no_addresses() {
-        let pool = |last: u8, free: u64| {
-            let [address, first, last] = [0, 1, last].map(|host| Ipv4Addr::new(10, 0, 0, host));
-            PoolUsage {
-                vpn: None,
-                name: None,
-                subnet: Prefix { address, len: 24 },
-                pool: VpnRange::global(AddressRange { first, last }),
-                states: [1; BindingState::ALL.len()],
-                free: BTreeMap::from([(MemberId(1), free)]),
+    fn values(&self, used: PoolUse<'_>, states: StateCounts) -> Vec<(Gauge, u64)> {
+        let (kind, counts) = (self.kind, used.counts);
+        let (vpn, subnet) = (|| self.vpn.clone(), || self.subnet.clone());
+        let (pool, name) = (|| self.pool.clone(), || self.name.clone());
+        let states = BindingState::ALL.into_iter().zip(states);
+        let active = states.clone().filter(|(state, _)| *state == BindingState::Active);
+        let mut values = vec![
+            (
+                gauge!("leasehold_pool_size", "kind" => kind, "vpn" => vpn(), "subnet" => subnet(), "pool" => pool(), "name" => name()),
+                counts.size,
+            ),
+            (
+                gauge!("leasehold_pool_leased", "kind" => kind, "vpn" => vpn(), "subnet" => subnet(), "pool" => pool(), "name" => name()),
+                active.map(|(_, count)| count).sum(),
+            ),
+            (
+                gauge!("leasehold_pool_available", "kind" => kind, "vpn" => vpn(), "subnet" => subnet(), "pool" => pool(), "name" => name()),
+                counts.available,
+            ),
+            (
+                gauge!("leasehold_pool_held", "kind" => kind, "vpn" => vpn(), "subnet" => subnet(), "pool" => pool(), "name" => name()),
+                counts.held,
+            ),
+        ];
+        let kind6 = if used.about.kind == PrefixPool { "prefix" } else { "address" };
+        let of_state = |state: &'static str| match used.about.kind {
+            Subnet4 => {
+                gauge!("leasehold_addresses", "vpn" => vpn(), "subnet" => subnet(), "pool" => pool(), "state" => state)
+            }
+            Subnet6 | PrefixPool => {
+                gauge!("leasehold_leases6", "vpn" => vpn(), "kind" => kind6, "subnet" => subnet(), "pool" => pool(), "state" => state)
             }
         };
-        let recorder = PrometheusBuilder::new().build_recorder();
-        let free = || {
-            let text = recorder.handle().render();
-            let lines = text.lines().filter(|line| line.starts_with("leasehold_free_addresses{"));
-            let mut counts: Vec<_> = lines.filter_map(|line| line.rsplit(' ').next()).collect();
-            counts.sort_unstable();
-            counts.join(" ")
+        values.extend(states.map(|(state, count)| (of_state(state.as_str()), count)));
+        let of_owner = |owner: String| match used.about.kind {
+            Subnet4 => {
+                gauge!("leasehold_free_addresses", "vpn" => vpn(), "subnet" => subnet(), "pool" => pool(), "owner" => owner)
+            }
+            Subnet6 => {
+                gauge!("leasehold_free_addresses6", "vpn" => vpn(), "subnet" => subnet(), "pool" => pool(), "owner" => owner)
+            }
+            PrefixPool => {
+                gauge!("leasehold_free_prefixes", "vpn" => vpn(), "pool" => pool(), "owner" => owner)
+            }
         };
-        metrics::with_local_recorder(&recorder, || {
-            let gauges = PoolGauges::default();
-            gauges.show(vec![pool(100, 90), pool(200, 190)], Vec::new());
-            assert_eq!(free(), "190 90");
-            gauges.show(vec![pool(100, 89)], Vec::new());
-            assert_eq!(free(), "0 89");
-        });
+        values
+            .extend(counts.owned.iter().map(|(owner, free)| (of_owner(owner.to_string()), *free)));
+        if used.about.kind == PrefixPool {
+            let waiting = gauge!("leasehold_waiting_prefixes", "vpn" => vpn(), "pool" => pool());
+            values.push((waiting, counts.waiting));
+        }
+        values
     }
 }

@@ -2,11 +2,13 @@
 
 use super::sample::{SAMPLE_SECONDS, Sample, round_down};
 use super::{Presence, Run, SharedRecords, audit};
+use crate::peers;
 use crate::questions::{RecordsRequest, ServerQuestion};
 use crate::running_member::RunningMember;
 use crate::runtime::now;
 use futures_util::future::join_all;
-use replication_ledger::MemberId;
+use ops_status::report::Report;
+use replication_raft::MemberStatus;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -83,19 +85,25 @@ pub(crate) async fn copy_from_all(records: &SharedRecords, running: &RunningMemb
     let status = running.status();
     let peers = status.members.into_iter().filter(|member| member.id != status.me);
     let copies = peers.map(|peer| async move {
-        if !peer.in_contact || copy_from(peer.id, records, running).await.is_none() {
+        if copy_from(&peer, records, running).await.is_none() {
             records.state().present.remove(&peer.id);
         }
     });
     join_all(copies).await;
 }
 
-/// Returns `None` if the peer does not answer. Earlier releases send an empty answer.
-async fn copy_from(peer: MemberId, records: &SharedRecords, running: &RunningMember) -> Option<()> {
+/// Returns `None` if the peer does not answer.
+async fn copy_from(
+    peer: &MemberStatus,
+    records: &SharedRecords,
+    running: &RunningMember,
+) -> Option<()> {
     for _ in 0..REQUESTS_MAX {
         let question = ServerQuestion::Records(records.request(now().seconds()));
-        let answer = running.ask_one(peer, &question).await.ok()?;
-        if !records.merge(encoding::decode(&answer, "shared records").ok()?, Instant::now()) {
+        let decode = |answer: &[u8]| encoding::decode(answer, "shared records").ok();
+        let asked = peers::ask(running, peer, &question, ROUND_TIMEOUT, decode);
+        let Report::Answered(response) = asked.await else { return None };
+        if !records.merge(response, Instant::now()) {
             break;
         }
     }

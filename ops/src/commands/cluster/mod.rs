@@ -378,7 +378,11 @@ fn show(cluster: &Cluster, format: OutputFormat) -> Result<()> {
             cluster.settled_index
         );
         println!("config     revision {}", cluster.config_revision);
-        println!("free       {}", cluster.free_addresses);
+        let available = cluster.available_addresses.unwrap_or(cluster.free_addresses);
+        match cluster.held_addresses {
+            0 => println!("free       {available}"),
+            held => println!("free       {available} (and {held} held)"),
+        }
         println!("version    data format {}{}", cluster.version, waits_for(cluster));
         if cluster.legacy_output {
             println!(

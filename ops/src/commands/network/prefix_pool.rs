@@ -140,9 +140,10 @@ impl ValueArguments {
 
 impl Row for PrefixPool {
     const COLUMNS: &'static [&'static str] = &[
-        "name", "vpn", "prefix", "length", "size", "leases", "free", "waiting", "subnets", "labels",
+        "name", "vpn", "prefix", "length", "size", "leases", "free", "waiting", "subnets",
+        "labels", "held",
     ];
-    const RARE: &'static [&'static str] = &["vpn", "labels"];
+    const RARE: &'static [&'static str] = &["vpn", "labels", "held"];
 
     fn cells(&self) -> Vec<String> {
         let PrefixPool { settings, subnets, usage, waiting } = self;
@@ -153,10 +154,11 @@ impl Row for PrefixPool {
             settings.length.to_string(),
             usage.size.to_string(),
             usage.states.get("active").copied().unwrap_or_default().to_string(),
-            usage.free.values().sum::<u64>().to_string(),
+            usage.available_or_free().to_string(),
             waiting.to_string(),
             subnets.len().to_string(),
             settings.labels.join(" "),
+            if usage.held > 0 { usage.held.to_string() } else { String::new() },
         ]
     }
 }

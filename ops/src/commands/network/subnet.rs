@@ -220,9 +220,10 @@ impl ValueArguments {
 impl Row for Subnet {
     const COLUMNS: &'static [&'static str] = &[
         "prefix", "vpn", "name", "vlan", "pools", "size", "leases", "free", "network", "labels",
-        "note",
+        "note", "held",
     ];
-    const RARE: &'static [&'static str] = &["vpn", "name", "vlan", "network", "labels", "note"];
+    const RARE: &'static [&'static str] =
+        &["vpn", "name", "vlan", "network", "labels", "note", "held"];
 
     fn cells(&self) -> Vec<String> {
         let sum = |count: fn(&Pool) -> u64| self.pools.iter().map(count).sum::<u64>().to_string();
@@ -239,10 +240,11 @@ impl Row for Subnet {
                 .join(" "),
             sum(|pool| pool.size),
             sum(|pool| pool.states.get("active").copied().unwrap_or_default()),
-            sum(|pool| pool.free.values().sum()),
+            sum(Pool::available_or_free),
             self.network.clone().unwrap_or_default(),
             self.labels.join(" "),
             self.note.clone().unwrap_or_default(),
+            Some(sum(|pool| pool.held)).filter(|held| held != "0").unwrap_or_default(),
         ]
     }
 }

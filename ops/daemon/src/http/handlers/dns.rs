@@ -10,7 +10,7 @@ use crate::http::state::{Api, commit};
 use crate::process::{events, targets};
 use crate::running_member::RunningMember;
 use crate::runtime::blocking;
-use crate::usage::{SCAN_LEN, following};
+use crate::scan::{SCAN_LEN, following};
 use axum::extract::State;
 use axum::{Extension, Json};
 use ops_api::dns::{

@@ -1,10 +1,11 @@
 //! `/livez`, `/readyz`, `/metrics`.
 
-use super::problems::{self, Overview};
 use crate::http::openapi::Operation;
 use crate::http::routes::Route;
 use crate::http::state::Api;
 use crate::metrics;
+use crate::monitor::overview::Currency;
+use crate::runtime::blocking;
 use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
@@ -53,18 +54,11 @@ async fn readyz(State(api): State<Api>) -> (StatusCode, String) {
 }
 
 async fn metrics(State(api): State<Api>) -> impl IntoResponse {
-    // Each server exports its own findings, so a scrape waits for no other member.
-    let (backend, me) = (api.backend.clone(), api.backend.member.member_id());
-    let findings = problems::ask_servers(&api, |server| server == me).await;
-    let Overview { verdict, redundancy, .. } = problems::assess(&api, &findings).await;
-    metrics::show_verdict(&verdict);
-    let rendered = tokio::task::spawn_blocking(move || {
-        metrics::refresh(&backend, &api.pools, &api.members, &redundancy);
+    let overview = api.monitor.overview(Currency::Local).await;
+    let text = blocking(move || {
+        metrics::refresh(&api.backend, &api.pools, &api.members, &overview);
         metrics::old_names::add_to(api.metrics.render()) + &ops_process_metrics::render()
-    });
-    let text = match rendered.await {
-        Ok(text) => text,
-        Err(panic) => std::panic::resume_unwind(panic.into_panic()),
-    };
+    })
+    .await;
     ([(header::CONTENT_TYPE, "text/plain; version=0.0.4")], text)
 }

@@ -8,7 +8,7 @@ use crate::http::routes::Route;
 use crate::http::state::Api;
 use crate::running_member::{RelaySubOption, RunningMember};
 use crate::runtime::blocking;
-use crate::usage::SCAN_LEN;
+use crate::scan::SCAN_LEN;
 use axum::Json;
 use axum::extract::State;
 use ops_api::history::{HISTORY_PATH, HeldLease, History};

@@ -6,18 +6,19 @@ use crate::http::openapi::Operation;
 use crate::http::request::Query;
 use crate::http::routes::Route;
 use crate::http::state::Api;
-use crate::running_member::RunningMember;
 use crate::runtime::blocking;
-use crate::usage::usage;
-use crate::usage6::{Pool6, usage6};
+use crate::scan::count_states;
 use axum::extract::State;
 use axum::{Extension, Json};
 use ops_api::subnets::{Pool, SUBNETS_PATH, Subnet, SubnetPage};
 use ops_api::subnets6::SUBNETS6_PATH;
 use ops_api::tokens::Permission::Read;
+use ops_api::utilization::UtilizationKind;
 use ops_config::edit::{Family, SubnetName};
 use ops_config::vpn_text;
-use replication_ledger::{BindingState, LedgerView, MemberId, SubnetDescription, Vpn};
+use ops_status::capacity::PoolUse;
+use ops_status::cidr::Cidr;
+use replication_ledger::{BindingState, LedgerView, SubnetDescription, Vpn, VpnNumber};
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use utoipa::IntoParams;
@@ -49,10 +50,10 @@ async fn list(
     Extension(family): Extension<Family>,
     Query(query): Query<SubnetQuery>,
 ) -> Result<Json<SubnetPage>, ApiError> {
-    let backend = api.backend.clone();
+    let shared = api.clone();
     let mut items = blocking(move || match family {
-        Family::Ipv4 => subnets(&backend),
-        Family::Ipv6 => subnets6(&backend),
+        Family::Ipv4 => subnets(&shared),
+        Family::Ipv6 => subnets6(&shared),
     })
     .await;
     items.retain(|subnet| query.label.as_ref().is_none_or(|label| subnet.labels.contains(label)));
@@ -68,42 +69,42 @@ async fn list(
     Ok(Json(SubnetPage { items, next: None }))
 }
 
-fn subnets(backend: &RunningMember) -> Vec<Subnet> {
-    let pools = usage(backend);
-    let pools: BTreeMap<_, _> = pools.iter().map(|it| (it.pool.first_address(), it)).collect();
-    backend.read(|view| {
-        let shown = view.globals().settings.subnets.iter().map(|subnet| {
-            let own = pools.range(subnet.first_address()..=subnet.range().last_address());
-            let own = own.map(|(_, it)| {
-                shown_pool(it.pool.addresses(), it.pool.size(), &it.states, &it.free)
-            });
-            Subnet {
-                id: view.globals().subnet_ids.of(subnet),
-                network: subnet.network.clone(),
-                reservations: subnet.reservations.len() as u64,
-                pools: own.collect(),
-                ..described(&subnet.vpn, subnet.prefix, &subnet.description)
-            }
+/// Counts the pools of one type, by the VPN and prefix of their subnet.
+fn pools_by_subnet(api: &Api, kind: UtilizationKind) -> BTreeMap<(VpnNumber, Cidr), Vec<Pool>> {
+    let mut pools: BTreeMap<_, Vec<Pool>> = BTreeMap::new();
+    for used in api.monitor.capacity().pools().filter(|used| used.entry.kind == kind) {
+        pools.entry((used.entry.vpn, used.entry.prefix)).or_default().push(shown_pool(api, used));
+    }
+    pools
+}
+
+fn subnets(api: &Api) -> Vec<Subnet> {
+    let mut pools = pools_by_subnet(api, UtilizationKind::Subnet4);
+    api.backend.read(|view| {
+        let shown = view.globals().settings.subnets.iter().map(|subnet| Subnet {
+            id: view.globals().subnet_ids.of(subnet),
+            network: subnet.network.clone(),
+            reservations: subnet.reservations.len() as u64,
+            pools: pools
+                .remove(&(subnet.vpn.number(), Cidr::V4(subnet.prefix)))
+                .unwrap_or_default(),
+            ..described(&subnet.vpn, subnet.prefix, &subnet.description)
         });
         shown.collect()
     })
 }
 
-fn subnets6(backend: &RunningMember) -> Vec<Subnet> {
-    let mut pools: BTreeMap<_, Vec<Pool>> = BTreeMap::new();
-    for usage in usage6(backend) {
-        if let Pool6::Addresses { subnet, range } = usage.pool {
-            let pool = shown_pool(range, usage.size, &usage.states, &usage.free);
-            pools.entry((usage.vpn, subnet)).or_default().push(pool);
-        }
-    }
-    backend.read(|view| {
+fn subnets6(api: &Api) -> Vec<Subnet> {
+    let mut pools = pools_by_subnet(api, UtilizationKind::Subnet6);
+    api.backend.read(|view| {
         let settings = &view.globals().settings.ipv6;
         let shown = settings.subnets.iter().map(|subnet| Subnet {
             id: view.globals().subnet_ids.of6(subnet),
             network: subnet.network.clone(),
             reservations: subnet.reservations.len() as u64,
-            pools: pools.remove(&(vpn_text(&subnet.vpn), subnet.prefix)).unwrap_or_default(),
+            pools: pools
+                .remove(&(subnet.vpn.number(), Cidr::V6(subnet.prefix)))
+                .unwrap_or_default(),
             prefix_pools: settings.prefix_pools_of(subnet).map(|pool| pool.name.clone()).collect(),
             ..described(&subnet.vpn, subnet.prefix, &subnet.description)
         });
@@ -117,17 +118,15 @@ fn described(vpn: &Vpn, prefix: impl ToString, description: &SubnetDescription) 
     Subnet { vpn, prefix, name, note, vlan, labels, ..Subnet::default() }
 }
 
-pub(super) fn shown_pool(
-    range: impl ToString,
-    size: u64,
-    states: &[u64],
-    free: &BTreeMap<MemberId, u64>,
-) -> Pool {
-    let states = BindingState::ALL.iter().zip(states);
+/// Reads the leases of a pool, so this may take long.
+pub(super) fn shown_pool(api: &Api, PoolUse { pool, counts, .. }: PoolUse<'_>) -> Pool {
+    let states = BindingState::ALL.iter().zip(count_states(&api.backend, pool));
     Pool {
-        range: range.to_string(),
-        size,
-        states: states.map(|(state, count)| (state.as_str().to_owned(), *count)).collect(),
-        free: free.iter().map(|(id, count)| (id.to_string(), *count)).collect(),
+        range: pool.label.clone(),
+        size: counts.size,
+        states: states.map(|(state, count)| (state.as_str().to_owned(), count)).collect(),
+        free: counts.owned.iter().map(|(id, count)| (id.to_string(), *count)).collect(),
+        available: Some(counts.available),
+        held: counts.held,
     }
 }

@@ -15,7 +15,7 @@ use crate::http::routes::Route;
 use crate::http::state::Api;
 use crate::running_member::{RelaySubOption, RunningMember, View};
 use crate::runtime::{self, blocking};
-use crate::usage::SCAN_LEN;
+use crate::scan::SCAN_LEN;
 use axum::Json;
 use axum::extract::State;
 use ops_api::history::HeldLease;

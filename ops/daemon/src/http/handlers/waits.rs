@@ -12,7 +12,7 @@ use crate::http::state::{Api, commit, version_in_force};
 use crate::process::{events, targets};
 use crate::running_member::RunningMember;
 use crate::runtime::blocking;
-use crate::usage::{SCAN_LEN, following, next_space};
+use crate::scan::{SCAN_LEN, following, next_space};
 use crate::waits::of_cluster;
 use axum::extract::State;
 use axum::{Extension, Json};

@@ -64,7 +64,7 @@ impl Server for KeaServer {
     }
 
     fn lease_counts(&self, family: Family) -> Vec<LeaseCount> {
-        let counts = self.api.inventory.recount(&self.api.backend);
+        let counts = self.api.monitor.recount();
         let own = counts
             .tallies
             .iter()

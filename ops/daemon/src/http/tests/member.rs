@@ -1,14 +1,17 @@
 //! Real members for the tests of the API, each in a temporary directory.
 
 use super::*;
-use crate::answers::{self, CommonAnswers};
+use crate::answers::Answers;
 use crate::feed::console_records::ConsoleRecords;
+use crate::monitor::findings::{PacketPath, Sockets};
+use crate::monitor::readings::{Meter, Taps};
+use crate::monitor::{Monitor, Sources};
 use crate::questions::Run;
+use crate::rejoin::Rejoin;
 use crate::running_member::RunningMember;
 use crate::shared_records::SharedRecords;
 use crate::tls::admin_certificate::AdminCertificateRenewal;
 use crate::tls::pem;
-use crate::verdict::findings::PacketPath;
 use replication_ledger::{Bind, Details, Role};
 use replication_member::Mode;
 use replication_raft::{
@@ -33,6 +36,7 @@ pub(super) struct TestMember {
     pub(super) recent6: Arc<RecentClientTable<server_rules::V6>>,
     pub(super) records: Arc<ConsoleRecords>,
     pub(super) shared: Arc<SharedRecords>,
+    pub(super) monitor: Arc<Monitor>,
     pub(super) tokens: Arc<TokenStore>,
     pub(super) runtime: Runtime,
     directory: TempDir,
@@ -102,7 +106,16 @@ impl TestMember {
         let shared = Arc::new(SharedRecords::new(run, name.to_owned(), Some(Arc::default())));
         let tokens =
             Arc::new(TokenStore::open(path, None, Arc::new(SystemClock)).expect("it is new"));
+        let sources = Sources {
+            running: running.clone(),
+            records: records.clone(),
+            shared: shared.clone(),
+            certificates: Certificates::default(),
+            rejoin: Rejoin::new(path.to_owned(), Some(config.id)),
+            bootstrap: None,
+        };
         TestMember {
+            monitor: Monitor::new(sources, Default::default(), Meter::new(Taps::new())),
             running,
             recent,
             recent6: Arc::default(),
@@ -116,21 +129,17 @@ impl TestMember {
 
     /// Makes a cluster. Only its founder answers questions, so other servers show as silent.
     fn founded(self) -> TestMember {
-        let (running, records) = (self.running.clone(), self.records.clone());
-        let (recent, health) = (self.recent.clone(), Arc::default());
-        let path = PacketPath {
-            recent,
+        let mut sockets = Sockets::default();
+        sockets.sections = [Some(Default::default()), Some(Default::default())];
+        self.monitor.path.get_or_init(|| PacketPath {
+            recent: self.recent.clone(),
             recent6: Some(self.recent6.clone()),
-            has_ipv4: true,
-            health,
-            listen: Vec::new(),
-            paths: Default::default(),
-        };
-        let url = "https://192.0.2.1:6780";
-        let common = CommonAnswers { tokens: self.tokens.clone(), shared: self.shared.clone() };
-        self.running.member.on_question(Arc::new(move |question| {
-            answers::answer(&question, &path, &running, &records, url, &common).into()
-        }));
+            health: Arc::default(),
+            sockets,
+        });
+        let console_url = "https://192.0.2.1:6780".to_owned();
+        Answers { monitor: self.monitor.clone(), tokens: self.tokens.clone(), console_url }
+            .install();
         self.runtime.block_on(self.running.init()).expect("it has no cluster yet");
         self.wait_for(Mode::Quorum);
         self

@@ -5,12 +5,11 @@ mod backup;
 mod partner_down;
 mod redundancy;
 mod rejoin;
-mod status;
 mod timeline;
 
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
-use crate::http::handlers::overview::Freshness;
+use crate::http::handlers::freshness::Freshness;
 use crate::http::openapi::{CHANGE, MEMBERSHIP, Operation};
 use crate::http::request::{Body, Query};
 use crate::http::routes::Route;
@@ -24,11 +23,10 @@ use ops_api::cluster::{
     NewAddress, REMOVE_PATH, TRANSFER_PATH, TargetMember, Transferred, UNDRAIN_PATH,
 };
 use ops_api::tokens::Permission::{Admin, Operate, Read};
-use replication_ledger::{Command, DrainPlan, LedgerView, MemberId, Outcome};
+use replication_ledger::{Command, DrainPlan, MemberId, Outcome};
 use replication_raft::ReplicationError;
 use replication_raft::limits::JOIN_TOKEN_LIFETIME;
 use serde::Deserialize;
-use status::{all_certificates, from_status};
 use utoipa::IntoParams;
 
 /// The query parameters.
@@ -122,29 +120,10 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 async fn show(State(api): State<Api>, Query(freshness): Query<Freshness>) -> Json<Cluster> {
-    Json(match freshness.cached(&api).await {
-        Some(overview) => overview.cluster.clone(),
-        None => shown(&api),
+    Json(match freshness.cached() {
+        Some(currency) => api.monitor.overview(currency).await.cluster.clone(),
+        None => api.monitor.cluster(),
     })
-}
-
-pub(crate) fn shown(api: &Api) -> Cluster {
-    let status = api.backend.status();
-    let mut cluster = api.backend.read(|view| {
-        let globals = view.globals();
-        let free = |member| {
-            let pools = globals.settings.pools();
-            pools.map(|pool| view.free_count(MemberId(member), pool)).sum::<u64>()
-        };
-        let certificates = all_certificates(globals, status.me, api.certificates.list());
-        let needs_id = status.cluster.is_none() && api.rejoin.lets_cluster_choose();
-        Cluster { certificates, needs_id, ..from_status(&status, globals, free) }
-    });
-    cluster.last_backup = api.shared.last_backup();
-    for member in cluster.members.iter_mut().filter(|member| member.contact) {
-        member.uptime_seconds = api.shared.uptime_seconds(MemberId(member.id));
-    }
-    cluster
 }
 
 async fn address(
@@ -166,7 +145,7 @@ async fn address(
         target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0, what,
         member, address
     );
-    Ok(Json(shown(&api)))
+    Ok(Json(api.monitor.cluster()))
 }
 
 async fn init(
@@ -187,7 +166,7 @@ async fn init(
         target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0,
         what = "cluster init"
     );
-    Ok(Json(shown(&api)))
+    Ok(Json(api.monitor.cluster()))
 }
 
 async fn token(
@@ -218,7 +197,7 @@ async fn join(
         target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0,
         what = "cluster join", peer
     );
-    let cluster = shown(&api);
+    let cluster = api.monitor.cluster();
     let handed_over = handed_over
         .map(|handed| HandedOver { records: handed.records, conflicts: handed.conflicts });
     Ok(Json(Joined { cluster, handed_over }))
@@ -265,7 +244,7 @@ async fn drain(
         target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0, what,
         %member
     );
-    Ok(Json(shown(&api)))
+    Ok(Json(api.monitor.cluster()))
 }
 
 async fn undrain(
@@ -280,7 +259,7 @@ async fn undrain(
         target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0, what,
         %member
     );
-    Ok(Json(shown(&api)))
+    Ok(Json(api.monitor.cluster()))
 }
 
 /// Returns the member that the body names, or this member if it names none.
@@ -306,7 +285,7 @@ async fn remove(
         target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0, what,
         %member
     );
-    Ok(Json(shown(&api)))
+    Ok(Json(api.monitor.cluster()))
 }
 
 async fn legacy_output(
@@ -321,5 +300,5 @@ async fn legacy_output(
         target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0,
         what = "cluster legacy-output", enabled
     );
-    Ok(Json(shown(&api)))
+    Ok(Json(api.monitor.cluster()))
 }

@@ -2,7 +2,7 @@
 
 use super::effect6;
 use crate::running_member::RunningMember;
-use crate::usage::SCAN_LEN;
+use crate::scan::SCAN_LEN;
 use ops_api::config::{ConfigEffect, PoolEffect};
 use ops_config::{vendor_options_change, vpn_text};
 use replication_ledger::{

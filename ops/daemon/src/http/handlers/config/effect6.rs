@@ -2,7 +2,7 @@
 
 use super::effect::each_binding;
 use crate::running_member::RunningMember;
-use crate::usage::SCAN_LEN;
+use crate::scan::SCAN_LEN;
 use ops_api::config::PoolEffect;
 use ops_config::vpn_text;
 use replication_ledger::{

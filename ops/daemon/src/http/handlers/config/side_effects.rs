@@ -3,7 +3,7 @@
 use crate::http::error::ApiError;
 use crate::http::state::Api;
 use crate::questions::ServerQuestion;
-use crate::usage::SCAN_LEN;
+use crate::scan::SCAN_LEN;
 use replication_ledger::{
     HostScope, LedgerView, Prefix6, Settings, Settings6, VpnAddress, VpnNumber,
 };

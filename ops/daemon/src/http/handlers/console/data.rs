@@ -1,6 +1,6 @@
 //! `/v1/series`, `/v1/pools` and `/v1/cluster/consoles`: the member's records for the console.
 
-use crate::feed::console_records::{ConsoleRecords, free_addresses};
+use crate::feed::console_records::ConsoleRecords;
 use crate::http::openapi::Operation;
 use crate::http::request::Query;
 use crate::http::routes::Route;
@@ -13,11 +13,8 @@ use ops_api::console::{
     ReplySeries, ReplySeriesPage, SERIES_PATH,
 };
 use ops_api::tokens::Permission::Read;
-use ops_config::vpn_text;
 use ops_console::day::Interval;
-use replication_ledger::LedgerView;
 use serde::Deserialize;
-use std::collections::BTreeMap;
 use utoipa::IntoParams;
 
 /// The default number of pools in one answer.
@@ -89,44 +86,18 @@ async fn pools(State(api): State<Api>, Query(query): Query<PoolQuery>) -> Json<P
 }
 
 fn find(api: &Api, query: &PoolQuery) -> PoolTrendPage {
-    let mut items = fullest(api, &query.search);
-    let total = items.len() as u64;
-    items.truncate(query.limit.unwrap_or(POOLS).clamp(1, POOLS_MAX));
-    PoolTrendPage { items, next: None, total }
-}
-
-/// Returns the pools that match `search`, the most urgent first. This may take some milliseconds.
-pub(crate) fn fullest(api: &Api, search: &str) -> Vec<PoolTrend> {
-    let free: BTreeMap<_, _> = free_addresses(&api.backend).into_iter().collect();
-    let search = search.to_lowercase();
-    let mut items: Vec<PoolTrend> = api.backend.read(|view| {
-        let subnets = view.globals().settings.subnets.iter();
-        let pools = subnets.flat_map(|subnet| subnet.pool_ranges().map(move |pool| (subnet, pool)));
-        let known = pools.filter_map(|(subnet, pool)| {
-            let free = *free.get(&pool)?;
-            let trend = api.records.trend(&pool, free);
-            Some(PoolTrend {
-                vpn: vpn_text(&subnet.vpn),
-                subnet: subnet.prefix.to_string(),
-                name: subnet.description.name.clone(),
-                network: subnet.network.clone(),
-                range: pool.addresses().to_string(),
-                size: pool.size(),
-                free,
-                growth: trend.growth,
-                full_at: trend.full_at,
-                day: trend.free,
-            })
-        });
-        known.filter(|pool| search.is_empty() || has_text(pool, &search)).collect()
-    });
+    let (capacity, search) = (api.monitor.capacity(), query.search.to_lowercase());
+    let mut items = capacity.pool_trends(&api.monitor.trends());
+    items.retain(|pool| search.is_empty() || has_text(pool, &search));
     // Full pools come first, then those that will be full soonest, then those with the smallest
     // free part.
     items.sort_by_key(|pool| {
         let full_at = if pool.free == 0 { 0 } else { pool.full_at.unwrap_or(u64::MAX) };
         (full_at, pool.free.saturating_mul(10_000) / pool.size.max(1))
     });
-    items
+    let total = items.len() as u64;
+    items.truncate(query.limit.unwrap_or(POOLS).clamp(1, POOLS_MAX));
+    PoolTrendPage { items, next: None, total }
 }
 
 fn has_text(pool: &PoolTrend, search: &str) -> bool {

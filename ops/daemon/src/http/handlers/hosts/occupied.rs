@@ -2,7 +2,7 @@
 
 use crate::http::state::Api;
 use crate::runtime;
-use crate::usage::SCAN_LEN;
+use crate::scan::SCAN_LEN;
 use ops_api::hosts::{OccupiedAddress, OccupiedLease6};
 use ops_api::leases::{Lease, LeaseState};
 use ops_api::leases6::lease_text;

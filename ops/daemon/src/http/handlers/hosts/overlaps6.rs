@@ -2,7 +2,7 @@
 //! The ledger refuses them in any case, but it knows only their keys.
 
 use crate::http::state::Api;
-use crate::usage::SCAN_LEN;
+use crate::scan::SCAN_LEN;
 use ops_config::PrefixMap;
 use replication_ledger::{Host, HostChange, LedgerView, Prefix6};
 use std::collections::{BTreeMap, BTreeSet};

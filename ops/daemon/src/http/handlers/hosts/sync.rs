@@ -15,7 +15,7 @@ use crate::http::routes::Route;
 use crate::http::state::Api;
 use crate::process::{events, targets};
 use crate::runtime::blocking;
-use crate::usage::SCAN_LEN;
+use crate::scan::SCAN_LEN;
 use axum::Json;
 use ops_api::hosts::CHANGES_LEN_MAX;
 use ops_api::network::{HostSyncOutcome, LABELLED_HOSTS_PATH};

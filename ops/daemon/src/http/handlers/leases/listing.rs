@@ -2,7 +2,7 @@
 
 use crate::http::error::ApiError;
 use crate::running_member::{RelaySubOption, RunningMember, View};
-use crate::usage::{SCAN_LEN, following};
+use crate::scan::{SCAN_LEN, following};
 use ops_config::value;
 use replication_ledger::{Binding, BindingState, HardwareAddress, LeaseKey, LedgerView, Octets};
 

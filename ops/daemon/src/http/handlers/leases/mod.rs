@@ -16,7 +16,7 @@ use crate::http::routes::Route;
 use crate::http::state::Api;
 use crate::running_member::View;
 use crate::runtime::{self, blocking};
-use crate::usage::next_space;
+use crate::scan::next_space;
 use axum::Json;
 use axum::extract::State;
 use listing::{ClientFilter, FamilyFilter, Listing, parameter};

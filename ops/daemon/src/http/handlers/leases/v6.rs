@@ -12,7 +12,7 @@ use crate::http::routes::Route;
 use crate::http::state::Api;
 use crate::running_member::View;
 use crate::runtime::{self, blocking};
-use crate::usage::next_space;
+use crate::scan::next_space;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::{Extension, Json};

@@ -10,12 +10,13 @@ use crate::http::request::{Body, Path, Query};
 use crate::http::routes::Route;
 use crate::http::state::Api;
 use crate::runtime::blocking;
-use crate::usage6::{Pool6, prefix_usage};
 use axum::Json;
 use axum::extract::State;
 use ops_api::network::NetworkOutcome;
+use ops_api::subnets::Pool;
 use ops_api::subnets6::{PREFIX_POOL_PATH, PREFIX_POOLS_PATH, PrefixPool, PrefixPoolPage};
 use ops_api::tokens::Permission::{Network, Read};
+use ops_api::utilization::UtilizationKind;
 use ops_config::edit::{Edit, Family, PrefixPoolEntry};
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -56,8 +57,7 @@ async fn list(
     Query(query): Query<PoolQuery>,
 ) -> Result<Json<PrefixPoolPage>, ApiError> {
     let objects = objects(&api, Family::Ipv6).await?;
-    let pools = blocking(move || prefix_usage(&api.backend, query.name.as_deref())).await;
-    let pools: BTreeMap<_, _> = pools.iter().map(|usage| (&usage.pool, usage)).collect();
+    let mut pools = blocking(move || count(&api, query.name.as_deref())).await;
     let mut subnets: BTreeMap<&String, Vec<String>> = BTreeMap::new();
     for subnet in &objects.subnets {
         for name in &subnet.prefix_pools {
@@ -65,15 +65,27 @@ async fn list(
         }
     }
     let items = objects.prefix_pools.iter().filter_map(|entry| {
-        let usage = pools.get(&Pool6::Prefixes(entry.name.clone()))?;
+        let (usage, waiting) = pools.remove(&entry.name)?;
         Some(PrefixPool {
             settings: entry.clone(),
             subnets: subnets.remove(&entry.name).unwrap_or_default(),
-            usage: shown_pool(&entry.prefix, usage.size, &usage.states, &usage.free),
-            waiting: usage.waiting,
+            usage: Pool { range: entry.prefix.clone(), ..usage },
+            waiting,
         })
     });
     Ok(Json(PrefixPoolPage { items: items.collect(), next: None }))
+}
+
+/// Counts the prefix pool with this name, or all of them. Each has its number of waiting prefixes.
+fn count(api: &Api, name: Option<&str>) -> BTreeMap<String, (Pool, u64)> {
+    let capacity = api.monitor.capacity();
+    let pools = capacity.pools().filter(|used| {
+        used.entry.kind == UtilizationKind::PrefixPool
+            && name.is_none_or(|name| name == used.pool.label)
+    });
+    pools
+        .map(|used| (used.pool.label.clone(), (shown_pool(api, used), used.counts.waiting)))
+        .collect()
 }
 
 async fn show(

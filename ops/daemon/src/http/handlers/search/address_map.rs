@@ -5,16 +5,18 @@ use crate::http::openapi::Operation;
 use crate::http::request::Query;
 use crate::http::routes::Route;
 use crate::http::state::Api;
+use crate::running_member::RunningMember;
 use crate::runtime::blocking;
-use crate::usage::SCAN_LEN;
+use crate::scan::SCAN_LEN;
 use axum::Json;
 use axum::extract::State;
 use ops_api::search::{ADDRESS_MAP_PATH, AddressCell, AddressCellPage, AddressCounts};
 use ops_api::tokens::Permission::Read;
 use ops_config::value;
 use ops_console::address_map::{AddressMap, AddressUse, Counts};
+use ops_status::capacity::{self, Owners};
 use replication_ledger::{
-    AddressRange, BindingState, LedgerView, VpnNumber, VpnRange, reserved_in,
+    AddressRange, BindingState, KeyRange, LedgerView, VpnNumber, VpnRange, reserved_in,
 };
 use serde::Deserialize;
 use std::collections::BTreeSet;
@@ -66,9 +68,14 @@ fn count(api: &Api, query: &MapQuery) -> Result<AddressCellPage, ApiError> {
         let last = Ipv4Addr::from(first.saturating_add(SCAN_LEN as u32 - 1)).min(range.last);
         api.backend.read(|view| mark(&mut map, view, range.part(first.into(), last), &pools));
     }
-    let items = map
-        .cells()
-        .map(|(first, counts)| AddressCell { first: first.into(), counts: named(counts) });
+    let owners = api.monitor.owners();
+    let items = map.cells().map(|(first, counts)| {
+        let last = first.saturating_add(map.cell_size() as u32 - 1);
+        let parts = pools.iter().filter(|pool| *pool.start() <= last && first <= *pool.end());
+        let parts =
+            parts.map(|pool| VpnRange::new(vpn, first.max(*pool.start()), last.min(*pool.end())));
+        AddressCell { first: first.into(), counts: named(counts, parts, &api.backend, &owners) }
+    });
     Ok(AddressCellPage { items: items.collect(), next: None, cell_size: map.cell_size() })
 }
 
@@ -109,7 +116,14 @@ pub(super) fn use_of(state: BindingState, is_reserved: bool) -> Option<AddressUs
     })
 }
 
-pub(super) fn named(counts: &Counts) -> AddressCounts {
+/// Returns the counts of a cell. `pooled` are its keys that belong to a pool.
+pub(super) fn named(
+    counts: &Counts,
+    pooled: impl IntoIterator<Item = KeyRange>,
+    backend: &RunningMember,
+    owners: &Owners,
+) -> AddressCounts {
+    let held = backend.read(|view| capacity::Counts::of(pooled, view, owners).held);
     let of = |used: AddressUse| counts[used as usize];
     AddressCounts {
         leased: of(AddressUse::Leased),
@@ -118,6 +132,7 @@ pub(super) fn named(counts: &Counts) -> AddressCounts {
         declined: of(AddressUse::Declined),
         ended: of(AddressUse::Ended),
         unused: of(AddressUse::Unused),
+        held: held.min(of(AddressUse::Unused)),
         outside: of(AddressUse::Outside),
     }
 }

@@ -7,17 +7,17 @@ use crate::http::openapi::Operation;
 use crate::http::request::Query;
 use crate::http::routes::Route;
 use crate::http::state::Api;
-use crate::inventory::cidr::Cidr;
-use crate::inventory::utilization::EntryId;
 use crate::running_member::RunningMember;
 use crate::runtime::blocking;
-use crate::usage::{SCAN_LEN, scan};
+use crate::scan::{SCAN_LEN, scan};
 use axum::Json;
 use axum::extract::State;
 use ops_api::search::{ADDRESS_MAP6_PATH, AddressCell6, PoolMap, PoolMapPage};
 use ops_api::tokens::Permission::Read;
 use ops_api::utilization::UtilizationKind;
 use ops_console::address_map::{AddressMap, AddressUse};
+use ops_status::capacity::{EntryId, Owners};
+use ops_status::cidr::Cidr;
 use replication_ledger::{KeyRange, Layout, LedgerView, Prefix6, Range6, Settings6, VpnNumber};
 use std::collections::BTreeSet;
 use std::net::Ipv6Addr;
@@ -35,15 +35,19 @@ pub(super) fn route() -> Route {
         .returns::<PoolMapPage>()
         .refuses(&[404])
         .route(Read, async |State(api): State<Api>, Query(query): Query<EntryQuery>| {
-            blocking(move || maps(&api.backend, query.id(&api)?)).await.map(Json)
+            blocking(move || maps(&api, query.id(&api)?)).await.map(Json)
         })
 }
 
-fn maps(backend: &RunningMember, id: EntryId) -> Result<PoolMapPage, ApiError> {
+fn maps(api: &Api, id: EntryId) -> Result<PoolMapPage, ApiError> {
+    let (backend, owners) = (&api.backend, api.monitor.owners());
     let pools = backend.read(|view| pools_of(id, &view.globals().settings.ipv6));
     let pools =
         pools.ok_or_else(|| ApiError::NotFound { what: format!("IPv6 subnet {}", id.prefix) })?;
-    Ok(PoolMapPage { items: pools.iter().filter_map(|it| it.map(backend)).collect(), next: None })
+    Ok(PoolMapPage {
+        items: pools.iter().filter_map(|it| it.map(backend, &owners)).collect(),
+        next: None,
+    })
 }
 
 fn pools_of(EntryId { kind, vpn, prefix }: EntryId, settings: &Settings6) -> Option<Vec<Pool>> {
@@ -69,14 +73,19 @@ impl Pool {
     }
 
     /// Returns `None` if the pool is practically unlimited.
-    fn map(&self, backend: &RunningMember) -> Option<PoolMap> {
+    fn map(&self, backend: &RunningMember, owners: &Owners) -> Option<PoolMap> {
         let last = self.number_of(Prefix6::new(self.range.last, self.length));
         let numbers = 0..=last.filter(|last| *last < u32::MAX)?;
         let mut map = AddressMap::new(numbers.clone(), &[numbers]);
         self.mark(&mut map, backend);
-        let cells = map.cells().map(|(number, counts)| AddressCell6 {
-            first: self.address_of(number),
-            counts: named(counts),
+        let cells = map.cells().map(|(number, counts)| {
+            let first = self.address_of(number);
+            let span = (u128::from(map.cell_size()) << (128 - self.length)) - 1;
+            let last = self.range.last.min(first.to_bits().saturating_add(span).into());
+            let keys = backend.read(|view| {
+                view.globals().spaces.keys_of_pool(self.vpn, Range6 { first, last }, self.length)
+            });
+            AddressCell6 { first, counts: named(counts, keys, backend, owners) }
         });
         let (range, length) = (self.range.to_string(), self.length);
         Some(PoolMap { range, length, cell_size: map.cell_size(), cells: cells.collect() })

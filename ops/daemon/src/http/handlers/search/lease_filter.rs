@@ -1,10 +1,10 @@
 //! Decides which leases of either address family match a search.
 
-use crate::inventory::cidr::Cidr;
-use crate::inventory::lease_counts::{Group, LeaseCounts, link_of};
 use ops_api::lease_summary::LeaseKind;
 use ops_console::makers::Makers;
 use ops_console::terms::Term;
+use ops_status::cidr::Cidr;
+use ops_status::lease_counts::{Group, LeaseCounts, link_of};
 use replication_ledger::{Binding, BindingState, PrefixPool, VpnNumber};
 
 /// The codes of Circuit ID, Remote ID and Subscriber-ID in option 82.

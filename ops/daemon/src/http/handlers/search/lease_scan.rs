@@ -6,13 +6,14 @@
 use super::lease_filter::LeaseFilter;
 use crate::http::error::ApiError;
 use crate::http::state::Api;
-use crate::inventory::cidr::Cidr;
-use crate::inventory::lease_counts::LeaseCounts;
+use crate::monitor::inventory::is_large;
 use crate::running_member::{RunningMember, View};
-use crate::usage::{SCAN_LEN, next_space, scan_batch};
+use crate::scan::{SCAN_LEN, next_space, scan_batch};
 use ops_api::lease_summary::LeaseKind;
 use ops_console::makers::Makers;
 use ops_console::ranking::{Ranked, Ranking, push_text};
+use ops_status::cidr::Cidr;
+use ops_status::lease_counts::LeaseCounts;
 use replication_ledger::{Binding, Globals, KeyRange, LeaseKey, LedgerView, Prefix6, Space};
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -72,10 +73,10 @@ impl LeaseScan<'_> {
         row: impl Fn(&Binding, &View<'_>) -> T,
     ) -> Result<Ranked<T>, ApiError> {
         let mut ranking = super::ranking(after, self.is_descending, limit)?;
-        let counts = api.inventory.lease_counts(&api.backend);
+        let counts = api.monitor.lease_counts();
         let is_in_order =
             !self.is_descending && self.sort.is_none_or(|it| it == LeaseSort::Address);
-        let may_skip = is_in_order && counts.is_large() && !self.needs_exact_total;
+        let may_skip = is_in_order && is_large(&counts) && !self.needs_exact_total;
         let known_total = self.filter.total(&counts).filter(|_| may_skip);
         let segments = self.segments(&api.backend, &counts);
         let has_read_all = self.read(&api.backend, &segments, &mut ranking, known_total.is_some());

@@ -18,7 +18,6 @@ use crate::http::handlers::network::{option_names, option_names6};
 use crate::http::openapi::Operation;
 use crate::http::routes::Route;
 use crate::http::state::Api;
-use crate::inventory::cidr::Cidr;
 use axum::Json;
 use axum::extract::State;
 use ops_api::search::{OPTION_NAMES_PATH, OPTION_NAMES6_PATH, OptionNamePage};
@@ -27,6 +26,7 @@ use ops_config::{number_of_vpn, value};
 use ops_console::makers::Makers;
 use ops_console::ranking::Ranking;
 use ops_console::terms::{TERMS_MAX, Term, terms};
+use ops_status::cidr::Cidr;
 use replication_ledger::{LedgerView, Octets, Prefix, PrefixPool, VpnNumber};
 use std::net::IpAddr;
 

@@ -1,14 +1,12 @@
 //! `GET /v1/cluster/relays`: relay agents with their coverage, subnets and clients.
 
 use crate::http::error::ApiError;
-use crate::http::handlers::cluster;
 use crate::http::openapi::Operation;
 use crate::http::request::Query;
 use crate::http::routes::Route;
 use crate::http::state::Api;
-use crate::inventory::AGE_MAX;
-use crate::inventory::links::{self, LinkedRelay};
-use crate::runtime::{self, blocking};
+use crate::monitor::inventory::AGE_MAX;
+use crate::runtime::blocking;
 use axum::Json;
 use axum::extract::State;
 use ops_api::cluster::Cluster;
@@ -19,6 +17,7 @@ use ops_api::tokens::Permission::Read;
 use ops_console::makers::Makers;
 use ops_console::ranking::Ranking;
 use ops_console::terms::Term;
+use ops_status::links::{self, LinkedRelay};
 use serde::Deserialize;
 use server_rules::coverage::Reach;
 use utoipa::{IntoParams, ToSchema};
@@ -59,7 +58,7 @@ pub(super) fn route() -> Route {
         .returns::<RelayAgents>()
         .route(Read, async |State(api): State<Api>, Query(query): Query<RelaySearch>| {
             if !query.cached {
-                api.coverage.refresh(&api.backend).await;
+                api.monitor.coverage.refresh(&api.backend).await;
             }
             blocking(move || search(&api, &query)).await.map(Json)
         })
@@ -68,8 +67,9 @@ pub(super) fn route() -> Route {
 fn search(api: &Api, query: &RelaySearch) -> Result<RelayAgents, ApiError> {
     let terms = super::words(&query.text, &Makers::default())?;
     let after = super::parse_cursor(query.after.as_deref())?;
-    let cluster = cluster::shown(api);
-    let relays = api.inventory.relays.get(AGE_MAX, |_| query.cached, || read(api, &cluster));
+    let cluster = api.monitor.cluster();
+    let relays =
+        api.monitor.inventory.relays.get(AGE_MAX, |_| query.cached, || read(api, &cluster));
     let mut ranking =
         Ranking::new(after, query.descending, query.limit.unwrap_or(usize::MAX).max(1));
     let mut key = Vec::new();
@@ -88,9 +88,9 @@ fn search(api: &Api, query: &RelaySearch) -> Result<RelayAgents, ApiError> {
 }
 
 fn read(api: &Api, cluster: &Cluster) -> Vec<LinkedRelay> {
-    let relays = api.coverage.relays(cluster, &api.backend, true);
-    let subnets = api.inventory.utilization(&api.backend, runtime::now().seconds());
-    links::attach(relays, &subnets, &api.inventory.lease_counts(&api.backend))
+    let relays = api.monitor.coverage.relays(cluster, &api.backend, true);
+    let subnets = api.monitor.utilization();
+    links::attach(relays, &subnets, &api.monitor.lease_counts())
 }
 
 fn count(relays: &[LinkedRelay]) -> RelayCounts {

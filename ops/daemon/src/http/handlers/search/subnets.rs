@@ -8,6 +8,7 @@ use crate::http::state::Api;
 use crate::runtime::blocking;
 use axum::Json;
 use axum::extract::State;
+use ops_api::console::PoolTrend;
 use ops_api::search::{FoundSubnet, FoundSubnetPage, SEARCH_SUBNETS_PATH};
 use ops_api::tokens::Permission::Read;
 use ops_config::{value, vpn_text};
@@ -15,6 +16,7 @@ use ops_console::makers::Makers;
 use ops_console::terms::Term;
 use replication_ledger::{LedgerView, Subnet, VpnAddress};
 use serde::Deserialize;
+use std::collections::BTreeMap;
 use utoipa::IntoParams;
 
 /// The most subnets that are read under one lock.
@@ -56,13 +58,22 @@ fn search(api: &Api, query: &SubnetSearch) -> Result<FoundSubnetPage, ApiError> 
             && range.is_none_or(|range| range.intersection(&subnet.prefix.range()).is_some())
             && terms.iter().all(|term| has(subnet, term))
     };
+    let mut pools: BTreeMap<_, Vec<PoolTrend>> = BTreeMap::new();
+    let capacity = api.monitor.capacity();
+    for pool in capacity.pool_trends(&api.monitor.trends()) {
+        pools.entry((pool.vpn.clone(), pool.subnet.clone())).or_default().push(pool);
+    }
+    let found = |subnet: &Subnet| {
+        let own = pools.get(&(vpn_text(&subnet.vpn), subnet.prefix.to_string()));
+        found(subnet, own.map_or(&[], Vec::as_slice), range.is_some())
+    };
     let (mut items, mut next) = (Vec::new(), Some(VpnAddress::FIRST));
     while let Some(from) = next {
         next = api.backend.read(|view| {
             let all = &view.globals().settings.subnets;
             let rest = &all[all.partition_point(|subnet| subnet.first_address() < from)..];
             let wanted = rest.iter().take(PORTION_LEN).filter(is_wanted);
-            items.extend(wanted.map(|subnet| found(api, view, subnet, range.is_some())));
+            items.extend(wanted.map(found));
             rest.get(PORTION_LEN).map(Subnet::first_address)
         });
     }
@@ -77,9 +88,13 @@ fn has(subnet: &Subnet, term: &Term) -> bool {
         || texts.into_iter().flatten().chain(&about.labels).any(|text| term.is_in_text(text))
 }
 
-fn found(api: &Api, view: &impl LedgerView, subnet: &Subnet, with_day: bool) -> FoundSubnet {
+fn found(subnet: &Subnet, pools: &[PoolTrend], with_day: bool) -> FoundSubnet {
     let about = &subnet.description;
-    let mut found = FoundSubnet {
+    let total = |count: fn(&PoolTrend) -> u64| pools.iter().map(count).sum();
+    // A sum exists only for the hours in which all pools were there.
+    let hours = pools.iter().map(|pool| pool.day.len()).min().filter(|_| with_day).unwrap_or(0);
+    let free_at = |ago| pools.iter().map(|pool| u64::from(pool.day[pool.day.len() - ago])).sum();
+    FoundSubnet {
         prefix: subnet.prefix.to_string(),
         vpn: vpn_text(&subnet.vpn),
         name: about.name.clone(),
@@ -88,26 +103,11 @@ fn found(api: &Api, view: &impl LedgerView, subnet: &Subnet, with_day: bool) -> 
         labels: about.labels.clone(),
         network: subnet.network.clone(),
         lease: value::display_lease_time(subnet.lease.default_seconds),
-        size: 0,
-        free: 0,
-        growth: Some(0),
-        day: Vec::new(),
-    };
-    let mut days = Vec::new();
-    for pool in subnet.pool_ranges() {
-        let servers = view.globals().servers().filter(|(_, member)| !member.removed);
-        let free = servers.map(|(id, _)| view.free_count(id, pool)).sum();
-        let trend = api.records.trend(&pool, free);
-        found.size += pool.size();
-        found.free += free;
-        found.growth = found.growth.zip(trend.growth).map(|(sum, growth)| sum + growth);
-        days.push(trend.free);
+        size: total(|pool| pool.size),
+        free: total(|pool| pool.free),
+        available: total(|pool| pool.available),
+        held: total(|pool| pool.held),
+        growth: pools.iter().map(|pool| pool.growth).sum(),
+        day: (1..=hours).rev().map(free_at).collect(),
     }
-    if with_day {
-        // A sum exists only for the hours in which all pools were there.
-        let hours = days.iter().map(Vec::len).min().unwrap_or_default();
-        let sum = |ago| days.iter().map(|day| u64::from(day[day.len() - ago])).sum();
-        found.day = (1..=hours).rev().map(sum).collect();
-    }
-    found
 }

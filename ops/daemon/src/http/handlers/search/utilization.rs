@@ -5,23 +5,26 @@ use crate::http::openapi::Operation;
 use crate::http::request::Query;
 use crate::http::routes::Route;
 use crate::http::state::Api;
-use crate::inventory::cidr::Cidr;
-use crate::inventory::utilization::{Entry, EntryId};
-use crate::runtime::{self, blocking};
+use crate::runtime::blocking;
 use axum::Json;
 use axum::extract::State;
 use ops_api::tokens::Permission::Read;
 use ops_api::utilization::{
-    UTILIZATION_PATH, UTILIZATION_TREND_PATH, Utilization, UtilizationKind, UtilizationPage,
-    UtilizationTrend,
+    UTILIZATION_PATH, UTILIZATION_TREND_PATH, Utilization, UtilizationKind, UtilizationLevel,
+    UtilizationPage, UtilizationTrend,
 };
 use ops_console::makers::Makers;
 use ops_console::ranking::push_text;
 use ops_console::terms::Term;
+use ops_status::capacity::{Entry, EntryId};
+use ops_status::cidr::Cidr;
 use replication_ledger::VpnNumber;
 use serde::Deserialize;
 use std::net::IpAddr;
 use utoipa::{IntoParams, ToSchema};
+
+/// So many entries with the requested prefix or name are counted again, each at one moment.
+const EXACT_ROWS_MAX: usize = 4;
 
 /// The query parameters of the list.
 #[derive(Debug, Default, Deserialize, IntoParams)]
@@ -121,11 +124,11 @@ pub(super) fn trend_route() -> Route {
 }
 
 fn trend(api: &Api, id: EntryId) -> Result<UtilizationTrend, ApiError> {
-    let snapshot = api.inventory.utilization(&api.backend, runtime::now().seconds());
+    let snapshot = api.monitor.utilization();
     let entry = snapshot.entries.iter().find(|entry| entry.id == id);
     let entry =
         entry.ok_or_else(|| ApiError::NotFound { what: format!("subnet {}", id.prefix) })?;
-    Ok(api.inventory.trend(entry, snapshot.at))
+    Ok(api.monitor.trends().history(id, entry.point(snapshot.at)))
 }
 
 fn search(api: &Api, query: &UtilizationSearch) -> Result<UtilizationPage, ApiError> {
@@ -140,15 +143,22 @@ fn search(api: &Api, query: &UtilizationSearch) -> Result<UtilizationPage, ApiEr
             && query.contains.is_none_or(|address| entry.id.prefix.contains(address))
             && terms.iter().all(|term| has(entry, term))
     };
-    let snapshot = api.inventory.utilization(&api.backend, runtime::now().seconds());
+    let snapshot = api.monitor.utilization();
     let mut ranking = super::ranking(query.after.as_deref(), query.descending, query.limit)?;
     let mut key = Vec::new();
     for entry in snapshot.entries.iter().filter(is_wanted) {
         write_key(&mut key, query.sort.unwrap_or(UtilizationOrder::Prefix), entry, snapshot.at);
-        ranking.offer(&key, || &entry.row);
+        ranking.offer(&key, || entry);
     }
     let page = ranking.finish();
-    let items = page.rows.into_iter().cloned().collect();
+    let is_one = (prefix.is_some() || query.name.is_some()) && page.rows.len() <= EXACT_ROWS_MAX;
+    let row = |mut entry: Entry| {
+        if is_one {
+            api.monitor.refresh(&mut entry);
+        }
+        entry.row
+    };
+    let items = page.rows.into_iter().cloned().map(row).collect();
     Ok(UtilizationPage { items, next: super::cursor(page.next), total: page.total })
 }
 
@@ -170,13 +180,13 @@ fn write_key(key: &mut Vec<u8>, order: UtilizationOrder, Entry { id, row }: &Ent
         UtilizationOrder::Vlan => key.extend(or_last(row.vlan.map(u64::from))),
         UtilizationOrder::Size => key.extend(or_last(row.size)),
         UtilizationOrder::Used => key.extend(row.used.to_be_bytes()),
-        UtilizationOrder::Free => key.extend(or_last(row.free)),
+        UtilizationOrder::Free => key.extend(or_last(row.available)),
         UtilizationOrder::Utilization => {
             key.extend(share(row.used, row).unwrap_or(0).to_be_bytes())
         }
         UtilizationOrder::Exhaustion => {
             key.extend(or_last(seconds_left(row, now)));
-            key.extend(or_last(row.free.and_then(|free| share(free, row))));
+            key.extend(or_last(row.available.and_then(|available| share(available, row))));
         }
     }
     key.push(id.kind as u8);
@@ -192,7 +202,7 @@ fn share(count: u64, row: &Utilization) -> Option<u64> {
 /// push one that is 95% full off the dashboard.
 fn seconds_left(row: &Utilization, now: u64) -> Option<u64> {
     const NEAR_SECONDS: u64 = 30 * 86_400;
-    if row.free == Some(0) && row.used > 0 {
+    if row.level == UtilizationLevel::Full && row.used > 0 {
         return Some(0);
     }
     Some(row.full_at?.saturating_sub(now)).filter(|seconds| *seconds <= NEAR_SECONDS)

@@ -2,7 +2,7 @@
 //!
 //! Small sites therefore see current values, and polling cannot overload a large one.
 
-use super::lock;
+use crate::runtime::lock;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 

@@ -1,6 +1,6 @@
 //! Pins the file `relay-coverage`, and the messages that copy coverage between members.
 
-use super::coverage_file::CoverageFile;
+use super::file::CoverageFile;
 use super::report::ServerReport;
 use crate::golden::{check_bytes, check_message, from_entries, from_json, recorded};
 use crate::questions::ServerQuestion;

@@ -1,19 +1,71 @@
-//! Converts the status of the cluster to its JSON form.
+//! The state of the cluster and its members, in its JSON form.
 
+use super::Monitor;
 use crate::measurements::{Measurements, own_settled_index};
+use crate::runtime;
 use crate::tls::certificates::PortCertificate;
 use ops_api::certificates::Certificate;
 use ops_api::cluster::{Cluster, Drain, Member, Removed};
-use replication_ledger::{Globals, MemberId, Octets, Settings, Timestamp, authority_end};
+use ops_status::capacity::{Counts, Owners};
+use ops_status::report::Reports;
+use replication_ledger::{
+    Globals, LedgerView, MemberId, Octets, Settings, Timestamp, authority_end,
+};
 use replication_member::{DrainProgress, Mode, Repair};
 use replication_raft::{CLUSTER_AUTHORITY, ClusterStatus, MemberStatus};
 
-/// Converts the status of the cluster. `free` returns the number of free addresses of a member.
-pub(crate) fn from_status(
-    status: &ClusterStatus,
-    globals: &Globals,
-    free: impl Fn(u64) -> u64,
-) -> Cluster {
+/// A member that was heard this much later than its shutdown has run again, in seconds.
+const SHUTDOWN_SECONDS_MAX: u64 = 60;
+
+impl Monitor {
+    /// Returns the state of the cluster. It reads no lease.
+    pub(crate) fn cluster(&self) -> Cluster {
+        self.members().0
+    }
+
+    /// Returns the servers that can assign their free addresses.
+    pub(crate) fn owners(&self) -> Owners {
+        self.members().2
+    }
+
+    pub(super) fn members(&self) -> (Cluster, Reports, Owners) {
+        let sources = &self.sources;
+        let status = sources.running.status();
+        let reports = self.reports.current(&status);
+        let (mut cluster, owners, counts) = sources.running.read(|view| {
+            let globals = view.globals();
+            let certificates = all_certificates(globals, status.me, sources.certificates.list());
+            let cluster = Cluster { certificates, ..from_status(&status, globals) };
+            let owners = Owners::of(&cluster, &reports, globals);
+            let counts = Counts::of_ipv4(view, &owners);
+            (cluster, owners, counts)
+        });
+        for member in &mut cluster.members {
+            let id = MemberId(member.id);
+            member.free_addresses = counts.owned.get(&id).copied().unwrap_or(0);
+            match member.contact {
+                true => member.uptime_seconds = sources.shared.uptime_seconds(id),
+                false => member.stopped_at = self.stopped_at(member),
+            }
+        }
+        cluster.free_addresses = counts.free();
+        (cluster.available_addresses, cluster.held_addresses) =
+            (Some(counts.available), counts.held);
+        cluster.needs_id = status.cluster.is_none() && sources.rejoin.lets_cluster_choose();
+        cluster.last_backup = sources.shared.last_backup();
+        (cluster, reports, owners)
+    }
+
+    fn stopped_at(&self, member: &Member) -> Option<u64> {
+        let heard_at =
+            member.heard_seconds_ago.map(|ago| runtime::now().seconds().saturating_sub(ago));
+        let stopped_at = self.sources.records.stopped_at(MemberId(member.id))?;
+        heard_at.is_none_or(|at| at <= stopped_at + SHUTDOWN_SECONDS_MAX).then_some(stopped_at)
+    }
+}
+
+/// Converts the status of the cluster, without counts of addresses.
+fn from_status(status: &ClusterStatus, globals: &Globals) -> Cluster {
     let buckets = |member: MemberId| {
         let owners = globals.buckets.owners().iter();
         owners.filter(|owner| **owner == member).count() as u64
@@ -42,7 +94,7 @@ pub(crate) fn from_status(
             clock_skew_seconds: measurements.clock_skew_seconds,
             round_trip_seconds: measurements.round_trip_seconds,
             slow_link_bits_per_second: member.slow_link_bits_per_second,
-            free_addresses: free(member.id.0),
+            free_addresses: 0,
             mode: mode.map(Into::into),
             reason: mode.and_then(reason_of),
             buckets: buckets(member.id),
@@ -51,6 +103,7 @@ pub(crate) fn from_status(
             drain: member.drain.map(drain_of),
             drained_until_restart: plan.ends_after.is_some(),
             drain_suspended_by: plan.resumes_after.map(|(server, _)| server.0),
+            stopped_at: None,
         }
     };
     let members: Vec<Member> = status.members.iter().map(member).collect();
@@ -77,7 +130,9 @@ pub(crate) fn from_status(
         config_revision: globals.settings.revision,
         version: globals.version.0,
         legacy_output: globals.has_legacy_output,
-        free_addresses: members.iter().map(|member| member.free_addresses).sum(),
+        free_addresses: 0,
+        available_addresses: None,
+        held_addresses: 0,
         conflicts: globals.conflicts,
         members,
         removed: all_removed(globals),
@@ -131,7 +186,7 @@ fn drain_of(progress: DrainProgress) -> Drain {
 }
 
 /// The keys of all members, and the certificates of `me`.
-pub(crate) fn all_certificates(
+fn all_certificates(
     globals: &Globals,
     me: MemberId,
     own: Vec<PortCertificate>,

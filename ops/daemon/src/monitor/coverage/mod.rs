@@ -1,27 +1,36 @@
-//! Copies the reports of all servers, and keeps relay coverage across restarts.
+//! Copies the abilities and relay agents of all servers, and keeps relay coverage across restarts.
 
-use super::coverage_file::CoverageFile;
-use super::relays::Relay;
-use super::report::{Abilities, OwnPaths, ServerReport};
+mod file;
+#[cfg(test)]
+mod golden_tests;
+pub(crate) mod report;
+
+use super::Monitor;
+use crate::peers::{self, SHORT_TIMEOUT};
 use crate::questions::{Cursor, ServerQuestion};
 use crate::running_member::RunningMember;
-use crate::runtime::blocking;
-use crate::verdict::findings::Findings;
+use crate::runtime::{self, blocking, lock};
+use file::CoverageFile;
 use ops_api::cluster::Cluster;
 use ops_config::MemberConfig;
-use replication_ledger::{LedgerView, MemberId, Role, Version};
-use server_rules::coverage::{ClientPath, Coverage, PathLog};
+use ops_status::cidr::Cidr;
+use ops_status::findings::Findings;
+use ops_status::relays::Relay;
+use ops_status::report::{Abilities, Report};
+use replication_ledger::{LedgerView, MemberId, Role};
+use replication_raft::MemberStatus;
+use report::{OwnPaths, ServerReport};
+use server_rules::coverage::{ClientPath, Coverage, PathLog, PathState, Reach, wall_time};
 use server_rules::limits::PATH_CONFIRMATION_MILLIS;
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::net::IpAddr;
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use storage::encoding;
 
 const READ_INTERVAL: Duration = Duration::from_secs(5);
 /// The abilities of a server count for this long.
 const REPORT_LIFETIME: Duration = Duration::from_secs(15);
-/// A server that has just stopped must not delay the check for longer.
-const QUESTION_TIMEOUT: Duration = Duration::from_millis(700);
 /// Without other news, paths are expired and the file is written this often.
 const UPKEEP_INTERVAL: Duration = Duration::from_secs(600);
 /// After news, it is done at most this often.
@@ -45,10 +54,6 @@ pub(crate) struct CoverageWatch {
     cursors: tokio::sync::Mutex<BTreeMap<MemberId, Cursor>>,
     /// It is locked while it is written.
     file: Mutex<Option<CoverageFile>>,
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl CoverageWatch {
@@ -84,8 +89,36 @@ impl CoverageWatch {
     ) -> Vec<Relay> {
         let abilities = self.servers();
         let state = lock(&self.state);
-        let relay = |(path, seen)| Relay::of(path, seen, cluster, &abilities, running, all);
+        let relay = |(path, seen)| {
+            running.read(|view| Relay::of(path, seen, cluster, &abilities, view.globals(), all))
+        };
         state.coverage.paths().filter_map(relay).collect()
+    }
+
+    /// Returns the DHCPv4 relay agents of configured subnets that reach this server, each with the
+    /// number of seconds since its last client.
+    pub(super) fn own_ipv4_relays(&self, running: &RunningMember) -> BTreeMap<IpAddr, u64> {
+        let (me, now) = (running.member.member_id(), runtime::now().seconds());
+        let state = lock(&self.state);
+        let idle = |(path, seen): (&ClientPath, &PathState)| {
+            let is_own = matches!(seen.reach(me), Reach::Receives | Reach::RepliesLost);
+            let is_relay = path.address.is_ipv4() && !path.is_direct && seen.is_known();
+            let subnet = seen.subnet().filter(|_| is_own && is_relay)?;
+            running.read(|view| {
+                let globals = view.globals();
+                Cidr::of_subnet(&globals.settings, path.vpn, subnet)?;
+                Some((path.address, now.saturating_sub(wall_time(seen.last(), globals).seconds())))
+            })
+        };
+        state.coverage.paths().filter_map(idle).collect()
+    }
+
+    /// True if a server has heard a relay agent with this address.
+    pub(super) fn is_relay(&self, address: IpAddr) -> bool {
+        lock(&self.state)
+            .coverage
+            .paths()
+            .any(|(path, _)| path.address == address && !path.is_direct)
     }
 
     /// Reads all servers, and once more if that may confirm a missed path.
@@ -108,14 +141,7 @@ impl CoverageWatch {
         // A member stays in contact for a second after it has stopped, so witnesses are asked too.
         for server in running.status().members {
             let cursor = cursors.entry(server.id).or_default();
-            let read = match server.in_contact {
-                // A witness of the first release answers no question.
-                true if server.role == Role::Witness && server.newest == Some(Version::FIRST) => {
-                    Some((Abilities::default(), None))
-                }
-                true => self.read(running, server.id, cursor).await,
-                false => None,
-            };
+            let read = self.read(running, &server, cursor).await;
             match read {
                 Some((abilities, report)) => {
                     lock(&self.state).abilities.insert(server.id, (abilities, Instant::now()));
@@ -141,20 +167,21 @@ impl CoverageWatch {
     async fn read(
         &self,
         running: &RunningMember,
-        server: MemberId,
+        server: &MemberStatus,
         cursor: &mut Cursor,
     ) -> Option<(Abilities, Option<ServerReport>)> {
-        let ask = |question: ServerQuestion| async move {
-            let answer = tokio::time::timeout(QUESTION_TIMEOUT, running.ask_one(server, &question));
-            answer.await.ok()?.ok()
-        };
         let (mut next, mut paths) = (*cursor, Vec::new());
         for _ in 0..ANSWERS_MAX {
-            let answer = ask(ServerQuestion::Paths(next)).await?;
-            if answer.is_empty() {
-                return Some((Findings::abilities(&ask(ServerQuestion::Findings).await?), None));
-            }
-            let mut report: ServerReport = encoding::decode(&answer, "a report").ok()?;
+            let question = ServerQuestion::Paths(next);
+            let decode = |answer: &[u8]| encoding::decode::<ServerReport>(answer, "a report").ok();
+            let mut report =
+                match peers::ask(running, server, &question, SHORT_TIMEOUT, decode).await {
+                    Report::Answered(report) => report,
+                    Report::OlderRelease => {
+                        return Some((older_abilities(running, server).await?, None));
+                    }
+                    Report::NoAnswer(_) | Report::NotAsked => return None,
+                };
             if report.process != next.process {
                 paths.clear();
             }
@@ -163,7 +190,7 @@ impl CoverageWatch {
             if !next.paths.has_more() {
                 let is_complete = std::mem::replace(cursor, next).process != next.process;
                 let mut state = lock(&self.state);
-                state.has_news |= state.coverage.update(server, paths, is_complete);
+                state.has_news |= state.coverage.update(server.id, paths, is_complete);
                 return Some((report.abilities, Some(report)));
             }
         }
@@ -194,15 +221,29 @@ impl CoverageWatch {
     }
 }
 
+/// Returns the abilities of a witness, or of a server whose release has no relay coverage.
+async fn older_abilities(running: &RunningMember, member: &MemberStatus) -> Option<Abilities> {
+    if member.role == Role::Witness {
+        return Some(Abilities::default());
+    }
+    let decode = |answer: &[u8]| Findings::decode(answer, |_| false);
+    match peers::ask(running, member, &ServerQuestion::Findings, SHORT_TIMEOUT, decode).await {
+        Report::Answered(findings) => Some(Abilities::of_older_release(Some(&findings))),
+        Report::OlderRelease => Some(Abilities::of_older_release(None)),
+        Report::NoAnswer(_) | Report::NotAsked => None,
+    }
+}
+
 /// Keeps the reports recent. Runs until it is aborted.
-pub(crate) async fn run(watch: std::sync::Arc<CoverageWatch>, running: RunningMember) {
+pub(super) async fn run(monitor: &Arc<Monitor>) {
+    let (watch, running) = (&monitor.coverage, &monitor.sources.running);
     let mut stored_at = Instant::now();
     loop {
-        watch.refresh(&running).await;
+        watch.refresh(running).await;
         let interval = if lock(&watch.state).has_news { NEWS_INTERVAL } else { UPKEEP_INTERVAL };
         if stored_at.elapsed() >= interval {
-            let (watch, running) = (watch.clone(), running.clone());
-            blocking(move || watch.store(&running)).await;
+            let shared = Arc::clone(monitor);
+            blocking(move || shared.coverage.store(&shared.sources.running)).await;
             stored_at = Instant::now();
         }
         tokio::time::sleep(READ_INTERVAL).await;

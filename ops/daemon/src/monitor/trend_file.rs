@@ -1,16 +1,13 @@
 //! Stores the daily utilization samples in the data directory.
 
-use super::trend::Series;
-use super::utilization::EntryId;
 use crate::process::{events, targets};
 use crate::state_file::StateFile;
+use ops_status::trend::DailySamples;
 use replication_ledger::stable_hash_64;
 use std::path::Path;
 use storage::{StorageError, encoding};
 
 const FILE: &str = "utilization-trend";
-
-pub(super) type DailySamples = Vec<(EntryId, Series)>;
 
 /// Returns the file and its samples.
 pub(super) fn open(data_dir: &Path) -> (StateFile, DailySamples) {
@@ -38,8 +35,9 @@ fn checksum(content: &[u8]) -> [u8; 8] {
 mod tests {
     use super::*;
     use crate::golden::{check_bytes, from_json, recorded};
-    use crate::inventory::cidr::Cidr;
     use ops_api::utilization::UtilizationKind;
+    use ops_status::capacity::EntryId;
+    use ops_status::cidr::Cidr;
     use replication_ledger::VpnNumber;
     use serde_json::json;
     use std::fs;

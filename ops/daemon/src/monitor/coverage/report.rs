@@ -2,6 +2,7 @@
 
 use crate::questions::Cursor;
 use crate::running_member::RunningMember;
+use ops_status::report::Abilities;
 use replication_ledger::Timestamp;
 use serde::{Deserialize, Serialize};
 use server_net::SharedPathLog;
@@ -11,22 +12,6 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 /// An answer stays below 16 KiB, so that it does not delay heartbeats on a slow link.
 const PATHS_PER_ANSWER: usize = 128;
-
-/// What a server can take over.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Abilities {
-    pub(crate) has_ipv4: bool,
-    pub(crate) has_ipv6: bool,
-    /// False if its relay coverage is unknown: it is turned off, or the release is an earlier one.
-    pub(crate) tracks_paths: bool,
-    pub(crate) is_stopping: bool,
-}
-
-impl Abilities {
-    pub(crate) fn serves(self, is_ipv6: bool) -> bool {
-        if is_ipv6 { self.has_ipv6 } else { self.has_ipv4 }
-    }
-}
 
 /// One answer of a server.
 #[derive(Debug, Serialize, Deserialize)]

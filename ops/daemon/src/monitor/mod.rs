@@ -1,0 +1,73 @@
+//! Gathers the evidence that `ops-status` judges. The admin API and the metrics are views of it.
+//!
+//! `findings` measures this member, with `routes` and `readings`. `reports` and `coverage` copy what
+//! the other members have measured. `inventory` counts addresses and leases, `members` reads the
+//! state of the cluster, and `overview` combines all of it.
+
+pub(crate) mod cached;
+pub(crate) mod coverage;
+pub(crate) mod findings;
+pub(crate) mod inventory;
+mod inventory_tasks;
+mod members;
+pub(crate) mod overview;
+pub(crate) mod readings;
+mod reports;
+mod routes;
+mod trend_file;
+
+use crate::bootstrap_state::BootstrapState;
+use crate::feed::console_records::ConsoleRecords;
+use crate::rejoin::Rejoin;
+use crate::running_member::RunningMember;
+use crate::shared_records::SharedRecords;
+use crate::tls::certificates::Certificates;
+use coverage::CoverageWatch;
+use findings::PacketPath;
+use inventory::Inventory;
+use overview::OverviewCache;
+use readings::Meter;
+use reports::ReportStore;
+use std::path::PathBuf;
+use std::sync::{Arc, OnceLock};
+
+/// The parts of a member that the monitor reads.
+pub(crate) struct Sources {
+    pub(crate) running: RunningMember,
+    pub(crate) records: Arc<ConsoleRecords>,
+    pub(crate) shared: Arc<SharedRecords>,
+    pub(crate) certificates: Certificates,
+    pub(crate) rejoin: Rejoin,
+    /// `None` without `[bootstrap]`.
+    pub(crate) bootstrap: Option<Arc<BootstrapState>>,
+}
+
+/// What one member knows about the service. Its methods may block, unless they are `async`.
+pub(crate) struct Monitor {
+    pub(crate) sources: Sources,
+    pub(crate) coverage: CoverageWatch,
+    pub(crate) inventory: Inventory,
+    /// A witness has none.
+    pub(crate) path: OnceLock<PacketPath>,
+    meter: Meter,
+    reports: ReportStore,
+    overview: OverviewCache,
+}
+
+impl Monitor {
+    pub(crate) fn new(sources: Sources, coverage: CoverageWatch, meter: Meter) -> Arc<Monitor> {
+        let (inventory, path, reports, overview) = Default::default();
+        Arc::new(Monitor { sources, coverage, inventory, path, meter, reports, overview })
+    }
+
+    /// Keeps the evidence current. Runs until it is aborted.
+    pub(crate) async fn run(self: Arc<Self>, data_dir: PathBuf) {
+        tokio::join!(
+            coverage::run(&self),
+            reports::run(&self),
+            findings::steer_clients(&self),
+            inventory_tasks::run(&self, &data_dir),
+            self.meter.run(),
+        );
+    }
+}
