@@ -77,6 +77,12 @@ def test_drain_that_endangers_clients_needs_an_acknowledgement(browser, cluster,
     browser.see(f"I accept that some clients {verb} lose service")
 
 
+def test_planned_stop_is_not_shown_as_a_failure(browser, cluster):
+    open_cluster(browser, cluster.a)
+    cluster.b.stop()
+    wait_for_cell(browser, "dhcp-b", "Status", "Stopped Shut down at ")
+
+
 def test_health_is_unknown_while_the_member_is_not_responding(browser, cluster):
     browser.allow("net::")
     browser.sign_in(cluster.a)

@@ -117,6 +117,25 @@ def test_full_pool_impairs_the_service(browser, server):
     assert browser.value("Pools") == "10.24.12.2-10.24.12.2"
 
 
+def test_bars_change_colour_when_the_alert_appears(browser, server):
+    server.post("/v1/subnets", {"prefix": "10.26.0.0/24", "pools": ["10.26.0.1-10.26.0.25"], "relays": ["127.24.0.26"]})
+    browser.sign_in(server)
+    for clients, used, tone, kinds in (
+        (23, "92%", "info", []),
+        (1, "96%", "warning", ["pool_filling"]),
+        (1, "100%", "critical", ["pool_full"]),
+    ):
+        for _ in range(clients):
+            server.client(relay="127.24.0.26").lease()
+
+        def agree(used=used, tone=tone, kinds=kinds):
+            browser.open("dashboard")
+            alerts = [it["kind"] for it in server.get("/v1/problems")["items"] if it["kind"].startswith("pool_")]
+            return used in browser.texts(f".meter.{tone}") and alerts == kinds
+
+        until(agree, f"a bar at {used} with the tone {tone}, and the alerts {kinds}")
+
+
 def show_alerts(browser, *problems):
     """Draws alerts that are hard to provoke on a real member, in place of the search screen, which is not polled."""
     defaults = {"kind": "wait", "severity": "warning", "title": "Title", "detail": "Detail.", "advice": "Advice."}

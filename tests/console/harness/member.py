@@ -67,6 +67,10 @@ class Member:
             self._process.kill()
             self._process.wait()
 
+    def stop(self):
+        self._process.terminate()
+        self._process.wait(TIMEOUT)
+
     def restart(self):
         self.kill()
         self.start()

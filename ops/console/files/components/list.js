@@ -35,6 +35,7 @@ const TYPING_PAUSE_MS = 250;
  * @property {Column<Row>[] | ((filters: Record<string, string | undefined>) => Column<Row>[])} [exportColumns]
  * @property {Page<Row>} [firstPage] saves a request if the caller has loaded it, unfiltered and unsorted
  * @property {boolean} [stacked]
+ * @property {boolean} [isCountedElsewhere] hides the unfiltered total, which could contradict the screen's own count
  * @property {number} [pageSize]
  * @property {number} [seconds] the polling interval
  */
@@ -213,8 +214,15 @@ export class List {
         disabled: !next,
       }),
     );
-    const position = h("span", { role: "status" }, range, total != null && ` of ${number(total)}`);
-    return h("div", { class: "pager" }, position, (next || !isFirst) && buttons);
+    const hasPages = Boolean(next) || !isFirst;
+    const mayCount = !this.#options.isCountedElsewhere || this.#isFiltered;
+    const position = h(
+      "span",
+      { role: "status" },
+      (hasPages || mayCount) && range,
+      mayCount && total != null && ` of ${number(total)}`,
+    );
+    return h("div", { class: "pager" }, position, hasPages && buttons);
   }
 
   /** @param {Page<Row> & {cursors: string[]}} page */

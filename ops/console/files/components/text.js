@@ -4,8 +4,11 @@ import { h, svg } from "../lib/dom.js";
 import { percent } from "../lib/format.js";
 import { isoTime, time, zonedTime } from "../lib/time.js";
 
-const WARNING_PERCENT = 80;
-const CRITICAL_PERCENT = 90;
+/**
+ * The member sets the level by the same rules as its alerts, so the console has no thresholds.
+ * @type {Record<string, [Tone, string] | undefined>}
+ */
+const LEVELS = { running_out: ["warning", "Running out"], full: ["critical", "Full"] };
 
 /**
  * An address or another identifier.
@@ -64,25 +67,24 @@ export const timestamp = (at, format = time) =>
   h("time", { datetime: isoTime(at), title: zonedTime(at) }, format(at));
 
 /**
- * @param {number} value a percentage
- * @returns {Tone}
+ * The tone and name of a utilization level, or undefined if it needs no attention.
+ * @param {Api["Utilization"]["level"]} level
  */
-export function utilizationTone(value) {
-  if (value >= CRITICAL_PERCENT) return "critical";
-  return value >= WARNING_PERCENT ? "warning" : "info";
-}
+export const describeLevel = (level) => LEVELS[level];
 
 /**
  * A utilization bar with its percentage.
  * @param {number} used
  * @param {number} size
+ * @param {Api["Utilization"]["level"]} level
  */
-export function meter(used, size) {
+export function meter(used, size, level) {
+  const [tone, title] = describeLevel(level) ?? ["info"];
   const value = percent(used, size);
   const bar = svg(
     "svg",
     { "aria-hidden": "true" },
     svg("rect", { width: `${value}%`, height: "100%", rx: 4 }),
   );
-  return h("span", { class: `meter ${utilizationTone(value)}` }, bar, `${value}%`);
+  return h("span", { class: `meter ${tone}`, title }, bar, `${value}%`);
 }

@@ -5,7 +5,7 @@ import { h } from "../../lib/dom.js";
 import { capitalize, count } from "../../lib/format.js";
 import { href } from "../../lib/location.js";
 import { status } from "../../lib/status.js";
-import { duration } from "../../lib/time.js";
+import { duration, shortTime } from "../../lib/time.js";
 
 /** @typedef {import("../../components/table.js").Column<Api["Member"]>} MemberColumn */
 
@@ -41,7 +41,7 @@ export function withoutFailover(members) {
 function statusOf(member) {
   const { contact, mode, drain, voter } = member;
   const isServer = member.role === "server";
-  if (!contact) return ["critical", "Unreachable"];
+  if (!contact) return member.stopped_at ? ["warning", "Stopped"] : ["critical", "Unreachable"];
   if (drain) return ["warning", drain.done ? "Drained" : "Draining"];
   if (mode === "silent") return ["critical", isServer ? "Not serving" : "Inactive"];
   if (mode === "isolated") return ["warning", "Isolated"];
@@ -54,6 +54,7 @@ function statusOf(member) {
 /** @param {Api["Member"]} member */
 function statusNote(member) {
   const { contact, heard_seconds_ago: heard, reason } = member;
+  if (member.stopped_at) return `Shut down at ${shortTime(member.stopped_at)}`;
   if (!contact) return heard != null && `Last seen ${duration(heard)} ago`;
   if (reason) return capitalize(reason);
   if (member.mode === "isolated") return "Grants short leases";

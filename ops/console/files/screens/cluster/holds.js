@@ -1,13 +1,13 @@
 // Addresses that are withheld from clients to prevent duplicates.
 
 import { button } from "../../components/button.js";
-import { card } from "../../components/layout.js";
+import { card, facts } from "../../components/layout.js";
 import { List } from "../../components/list.js";
 import { emptyState } from "../../components/states.js";
 import { table } from "../../components/table.js";
 import { timestamp } from "../../components/text.js";
 import { api } from "../../lib/api.js";
-import { capitalize } from "../../lib/format.js";
+import { capitalize, number } from "../../lib/format.js";
 import { may } from "../../lib/session.js";
 import { status } from "../../lib/status.js";
 import { isoTime } from "../../lib/time.js";
@@ -54,7 +54,7 @@ const COLUMNS = [
  * @param {Api["Cluster"]} cluster
  */
 export function poolHoldsCard(cluster) {
-  const { waits = [] } = cluster;
+  const { waits = [], available_addresses: available = 0, held_addresses: held = 0 } = cluster;
   if (!waits.length) return null;
   const canResume = may("admin") && hasQuorum(cluster) && waits.some(isResumable);
   const isAdvised = status.data?.verdict.items.some(({ advice }) =>
@@ -69,6 +69,11 @@ export function poolHoldsCard(cluster) {
     );
   return card(
     { title: "Held addresses", actions },
+    available + held > 0 &&
+      facts([
+        ["Available IPv4", number(available)],
+        ["Held IPv4", number(held)],
+      ]),
     table(waits, { label: "Held addresses", columns: COLUMNS, stacked: true }),
   );
 }

@@ -16,7 +16,7 @@ const UNLIMITED = 2 ** 28;
 const milliseconds = (seconds) => seconds != null && `${decimal(Math.abs(seconds) * 1000)} ms`;
 
 /** @param {Api["Member"]} server */
-async function freeAddresses({ id, free_addresses }) {
+async function freeAddresses({ id, contact, free_addresses }) {
   const [subnets, prefixPools] = await Promise.all([
     api.get("/v1/subnets6"),
     api.get("/v1/pools6"),
@@ -26,10 +26,11 @@ async function freeAddresses({ id, free_addresses }) {
     const total = pools.reduce((sum, { free }) => sum + (free[id] ?? 0), 0);
     return pools.length > 0 && (total >= UNLIMITED ? "Unlimited" : number(total));
   };
+  const state = contact ? "Free" : "Held";
   return facts([
-    ["Free IPv4 addresses", number(free_addresses)],
-    ["Free IPv6 addresses", share(subnets.items.flatMap(({ pools }) => pools))],
-    ["Free prefixes", share(prefixPools.items.map(({ usage }) => usage))],
+    [`${state} IPv4 addresses`, number(free_addresses)],
+    [`${state} IPv6 addresses`, share(subnets.items.flatMap(({ pools }) => pools))],
+    [`${state} prefixes`, share(prefixPools.items.map(({ usage }) => usage))],
   ]);
 }
 

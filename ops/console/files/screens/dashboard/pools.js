@@ -8,7 +8,7 @@ import { link } from "../../components/text.js";
 import { api } from "../../lib/api.js";
 import { h } from "../../lib/dom.js";
 import { href, subnetHref } from "../../lib/location.js";
-import { FREE, NAME, PREFIX, USED } from "../subnets/columns.js";
+import { AVAILABLE, NAME, PREFIX, USED } from "../subnets/columns.js";
 
 const POOLS = 10;
 const POLL_SECONDS = 10;
@@ -36,7 +36,7 @@ export function poolsCard(view) {
   /** @param {Api["UtilizationPage"]} page */
   const rows = ({ items }) =>
     items.length
-      ? table(items, { label, columns: [NAME, PREFIX, USED, FREE], rowKey: subnetHref })
+      ? table(items, { label, columns: [NAME, PREFIX, USED, AVAILABLE], rowKey: subnetHref })
       : emptyState(text ? "No matches" : "No pools yet");
 
   return () => {

@@ -40,7 +40,7 @@ function describe(lease) {
     declined: `Declined at ${since} because of an address conflict`,
     expired: `The lease of ${name} expired at ${since}`,
     reset: `The lease of ${name} was revoked at ${since}`,
-    free: `Available since ${since}. Last used by ${name}`,
+    free: `Unassigned since ${since}. Last used by ${name}`,
   }[lease.state];
 }
 

@@ -43,6 +43,7 @@ const SHARED = {
  * @property {string | null} [subnet]
  * @property {string | null} [prefix_pool]
  * @property {string | null} [vpn] with a subnet, the default is the global address space
+ * @property {boolean} [isCountedElsewhere] see list.js
  * @property {string} [text] lists the matching leases in any state
  * @property {Api["LeaseSummaryPage"]} [firstPage] saves a scan if the caller has already loaded it
  */
@@ -52,15 +53,14 @@ const SHARED = {
  * @param {View} view
  * @param {Scope} scope
  */
-export function leaseList(view, { key, subnet, prefix_pool, vpn, text, firstPage }) {
+export function leaseList(view, { subnet, prefix_pool, vpn, text, ...options }) {
   const scope = { subnet, prefix_pool, vpn: subnet ? (vpn ?? "") : vpn };
   const hasOneKind = prefix_pool || subnet?.includes(".");
   const isIpv6 = prefix_pool || subnet?.includes(":");
   return new List(view, {
     ...SHARED,
     label: "Leases",
-    key,
-    firstPage,
+    ...options,
     columns: COLUMNS.filter((column) => !subnet || column !== SUBNET),
     exportColumns: ({ kind }) =>
       isIpv6 || kind === "ipv6" || kind === "prefix" ? EXPORT_COLUMNS6 : EXPORT_COLUMNS,

@@ -9,7 +9,7 @@ import { subnetHref } from "../../lib/location.js";
 import { addressCell } from "../leases/columns.js";
 import { leaseList, localLeaseList } from "../leases/table.js";
 import { reservationList } from "../reservations/table.js";
-import { FREE, NAME, PREFIX, USED } from "../subnets/columns.js";
+import { AVAILABLE, NAME, PREFIX, USED } from "../subnets/columns.js";
 import { reservationScope } from "./matches.js";
 
 /** @import { Matches } from "./matches.js" */
@@ -38,7 +38,7 @@ export function summaryOf({ subnets, leases, scan, hosts }) {
  * @param {Matches} matches
  */
 function subnetList(view, text, { address, scan, subnets }) {
-  const columns = [NAME, PREFIX, USED, FREE];
+  const columns = [NAME, PREFIX, USED, AVAILABLE];
   // The same address can exist in several VPNs, with or without a lease.
   if (address && !scan)
     columns.unshift({ title: "Address", cell: ({ vpn }) => addressCell({ address, vpn }) });

@@ -69,7 +69,7 @@ export function clientCards(view, subnet, settings) {
   const part = view.params.get("part");
   const scope = { subnet: part ?? subnet.prefix, vpn: subnet.vpn ?? "" };
   const leaseScope = subnet.kind === "prefix_pool" ? { prefix_pool: subnet.name ?? "" } : scope;
-  const leases = leaseList(view, { key: "leases", ...leaseScope });
+  const leases = leaseList(view, { key: "leases", isCountedElsewhere: !part, ...leaseScope });
   const reservations = reservationList(view, { key: "reservations", ...scope });
   const suffix = part ? ` in ${part}` : "";
   /** @type {List<Reservation> | undefined} */

@@ -1,6 +1,7 @@
 // The columns that all tables of subnets and prefix pools share.
 
 import { link, meter, mono, muted, vpnTag } from "../../components/text.js";
+import { h } from "../../lib/dom.js";
 import { count, number, percent } from "../../lib/format.js";
 import { subnetHref } from "../../lib/location.js";
 import { nameOf } from "./kinds.js";
@@ -30,15 +31,20 @@ export const USED = {
   title: "Used",
   sort: "utilization",
   value: ({ used, size }) => (size ? percent(used, size) : null),
-  cell: ({ used, size }) =>
-    size ? meter(used, size) : muted(size === 0 ? "No pool" : count(used, "lease")),
+  cell: ({ used, size, level }) =>
+    size ? meter(used, size, level) : muted(size === 0 ? "No pool" : count(used, "lease")),
 };
 
 /** @type {Column} */
-export const FREE = {
-  title: "Free",
+export const AVAILABLE = {
+  title: "Available",
   sort: "free",
   numeric: true,
-  value: ({ free }) => free,
-  cell: ({ free, size }) => size !== 0 && free != null && number(free),
+  value: ({ available }) => available,
+  cell: ({ available, held, size }) =>
+    size !== 0 &&
+    available != null && [
+      number(available),
+      held ? h("small", { class: "cell-note" }, `${number(held)} held`) : null,
+    ],
 };

@@ -2,9 +2,9 @@
 
 import { button } from "../../components/button.js";
 import { columns, figures, pageHeader } from "../../components/layout.js";
-import { mono, tag, utilizationTone, vpnTag } from "../../components/text.js";
+import { badge, describeLevel, link, mono, tag, vpnTag } from "../../components/text.js";
 import { NONE, number, percent } from "../../lib/format.js";
-import { status } from "../../lib/status.js";
+import { href } from "../../lib/location.js";
 import { date } from "../../lib/time.js";
 import { clientCards } from "./clients.js";
 import { KINDS, editHref, mayEdit, nameOf } from "./kinds.js";
@@ -23,9 +23,15 @@ const POLL_SECONDS = 10;
 /** @param {Api["Utilization"]} subnet */
 function header(subnet) {
   const { kind, name, prefix, vpn, network } = subnet;
+  const level = describeLevel(subnet.level);
   return pageHeader(nameOf(subnet), {
     back: BACK_TO_LIST,
-    badges: [tag(KINDS[kind].title), vpnTag(vpn), network && tag(`Shared network ${network}`)],
+    badges: [
+      level && badge(...level),
+      tag(KINDS[kind].title),
+      vpnTag(vpn),
+      network && tag(`Shared network ${network}`),
+    ],
     subtitle: name && mono(prefix),
     actions: mayEdit(subnet) && [
       button("Remove", () => removeSubnet(subnet), { kind: "danger" }),
@@ -38,8 +44,11 @@ function header(subnet) {
  * @param {Api["Utilization"]} subnet
  * @returns {Omit<Figure, "label">}
  */
-function forecast({ free, full_at }) {
-  if (free === 0) return { value: "Now", tone: "critical", note: "Extend the pool" };
+function forecast({ available, held, level, full_at }) {
+  if (available === 0) {
+    const note = held ? "Until the hold ends" : "Extend the pool";
+    return { value: "Now", tone: describeLevel(level)?.[0], note };
+  }
   if (full_at) return { value: date(full_at), note: "Based on the last 7 days" };
   return { value: NONE, note: "No forecast" };
 }
@@ -49,29 +58,33 @@ function forecast({ free, full_at }) {
  * @returns {Figure[]}
  */
 function keyFigures(subnet) {
-  const { kind, size, used, free, active_leases } = subnet;
+  const { kind, size, used, available, held, active_leases } = subnet;
   const { units } = KINDS[kind];
   const note = kind === "subnet6" ? "Excluding delegated prefixes" : "Dynamic and reserved";
   const leases = { label: "Active leases", value: number(active_leases), note };
-  if (size == null || free == null)
-    return [leases, { label: "Free", value: "Unlimited", note: `More than 4 billion ${units}` }];
+  if (size == null || available == null)
+    return [
+      leases,
+      { label: "Available", value: "Unlimited", note: `More than 4 billion ${units}` },
+    ];
   if (size === 0)
     return [
       leases,
-      { label: "Free", value: "No pool", note: `Only reserved ${units} are assigned` },
+      { label: "Available", value: "No pool", note: `Only reserved ${units} are assigned` },
     ];
-  const share = percent(used, size);
-  const tone = utilizationTone(share);
-  const mayBeHeld = status.data?.cluster.waits?.length;
-  const availability = mayBeHeld ? "Some may be held after a failure" : "Available to new clients";
   return [
     {
       label: "Used",
-      value: `${share}%`,
-      tone: tone === "info" ? undefined : tone,
+      value: `${percent(used, size)}%`,
+      tone: describeLevel(subnet.level)?.[0],
       note: `${number(used)} of ${number(size)} ${units}`,
     },
-    { label: "Free", value: number(free), note: availability },
+    { label: "Available", value: number(available), note: "To new clients" },
+    {
+      label: "Held",
+      value: number(held ?? 0),
+      note: held ? link(href("cluster"), "Temporarily unavailable") : "None withheld from clients",
+    },
     leases,
     { label: "Full by", ...forecast(subnet) },
   ];

@@ -9,7 +9,7 @@ import { api } from "../../lib/api.js";
 import { href, subnetHref } from "../../lib/location.js";
 import { hasRole, may } from "../../lib/session.js";
 import { date, isoTime } from "../../lib/time.js";
-import { FREE, NAME, PREFIX, USED } from "./columns.js";
+import { AVAILABLE, NAME, PREFIX, USED } from "./columns.js";
 import { KINDS, editHref, mayEdit, nameOf } from "./kinds.js";
 
 /** @import { Column } from "./columns.js" */
@@ -69,12 +69,14 @@ const EXPORTED = [
   { title: "Note", value: ({ note }) => note },
   { title: "Pool size", value: ({ size }) => size },
   { ...USED, title: "In use, %" },
-  FREE,
+  { title: "Free", value: ({ free }) => free },
   TYPE,
   { title: "Shared network", value: ({ network }) => network },
   { title: "Pools", value: ({ pools }) => pools.join(" ") },
   { title: "Active leases", value: ({ active_leases }) => active_leases },
   FULL_BY,
+  AVAILABLE,
+  { title: "Held", value: ({ held }) => held },
 ];
 
 const actions = () => [
@@ -87,7 +89,7 @@ export default function subnets(view) {
   const list = new List(view, {
     label: "Subnets",
     placeholder: "Filter by name, prefix, VLAN, label or VPN",
-    columns: [...DESCRIPTION, USED, FREE, FULL_BY, ...(hasRole("network") ? [EDIT] : [])],
+    columns: [...DESCRIPTION, USED, AVAILABLE, FULL_BY, ...(hasRole("network") ? [EDIT] : [])],
     exportColumns: EXPORTED,
     rowKey: (subnet) => subnetHref(subnet),
     filters: [{ name: "kind", label: "Type", choices: [["", "All types"], ...KIND_CHOICES] }],

@@ -17,13 +17,21 @@ const STATES = /** @type {const} */ ([
   ["reserved_leased", "Reserved and leased"],
   ["reserved", "Reserved"],
   ["declined", "Declined"],
-  ["ended", "Held"],
-  ["unused", "Free"],
+  ["ended", "Lease ended"],
+  ["held", "Held"],
+  ["available", "Available"],
   ["outside", "Not in a pool"],
 ]);
 
 /** subnets.css has a class for each level. */
 const FILL_LEVELS = 5;
+
+/**
+ * In the API, `unused` includes the held addresses.
+ * @param {Api["AddressCell6"]} cell
+ * @param {(typeof STATES)[number][0]} state
+ */
+const countOf = (cell, state) => (state === "available" ? cell.unused - cell.held : cell[state]);
 
 /**
  * Counts the addresses in each state that occurs.
@@ -33,7 +41,7 @@ export const countStates = (cells) =>
   STATES.map(([state, label]) => ({
     state,
     label,
-    total: cells.reduce((sum, cell) => sum + cell[state], 0),
+    total: cells.reduce((sum, cell) => sum + countOf(cell, state), 0),
   })).filter(({ total }) => total > 0);
 
 /**
@@ -42,7 +50,7 @@ export const countStates = (cells) =>
  * @returns {Cell}
  */
 function describeAddress(cell, { delegated_length, vpn }) {
-  const [classes, status] = STATES.find(([state]) => cell[state]) ?? STATES[0];
+  const [classes, status] = STATES.find(([state]) => countOf(cell, state)) ?? STATES[0];
   const name = delegated_length ? `${cell.first}/${delegated_length}` : cell.first;
   return { name, status, classes, href: leaseHref(cell.first, vpn) };
 }
@@ -68,7 +76,7 @@ function blockUsage(cell) {
   const level = Math.ceil(((usable - cell.unused) * FILL_LEVELS) / usable);
   return {
     status: states.map(({ label, total }) => `${number(total)} ${label.toLowerCase()}`).join(", "),
-    classes: usable ? `block fill-${level}` : "outside",
+    classes: usable ? `block fill-${level}${cell.held ? " has-held" : ""}` : "outside",
   };
 }
 

@@ -39,16 +39,24 @@ async function loadMaps(subnet, range, signal) {
 }
 
 /**
+ * The key figures are measured at a different moment, so only a part of a subnet shows its counts.
  * @param {AddressMap} map
  * @param {string} units
+ * @param {boolean} isPart
  */
-function legend({ cells, cell_size }, units) {
+function legend({ cells, cell_size }, units, isPart) {
   const entries = countStates(cells).map(({ state, label, total }) => {
     const swatch = cell_size === 1 && h("span", { class: `swatch ${state}` });
-    return h("li", {}, swatch, `${label} `, h("strong", {}, number(total)));
+    if (isPart) return h("li", {}, swatch, `${label} `, h("strong", {}, number(total)));
+    return swatch && h("li", {}, swatch, label);
   });
+  const blockKey = cell_size > 1 && [
+    h("li", {}, h("span", { class: "swatch leased" }), "Used"),
+    cells.some(({ held }) => held) &&
+      h("li", {}, h("span", { class: "swatch has-held" }), "Some held"),
+  ];
   const scale = cell_size > 1 && h("li", {}, `${number(cell_size)} ${units} per cell`);
-  return h("ul", { class: "map-legend" }, entries, scale);
+  return h("ul", { class: "map-legend" }, entries, blockKey, scale);
 }
 
 /** @param {AddressMap} map */
@@ -100,7 +108,7 @@ export function mapCard(view, subnet) {
       },
     );
     const body = layout() === "grid" ? grid.render(map.described) : rangeTable(map);
-    return [items.length > 1 && picker, legend(map, KINDS[subnet.kind].units), body];
+    return [items.length > 1 && picker, legend(map, KINDS[subnet.kind].units, Boolean(part)), body];
   }
 
   return () => {

@@ -63,7 +63,10 @@ function delegationFacts({ subnets, waiting, settings: { vpn } }) {
   const rest = subnets.length - links.length;
   return [
     ["Used by", lines([...links, rest > 0 && count(rest, "more subnet")])],
-    ["Held prefixes", waiting > 0 && `${number(waiting)}, until overlapping leases expire`],
+    [
+      "Overlapped prefixes",
+      waiting > 0 && `${number(waiting)}, unavailable until leases of another length expire`,
+    ],
   ];
 }
 

@@ -22,7 +22,8 @@ const PERIODS = /** @type {const} */ ([
 const GAPS = { day: 30 * MINUTE, month: 2 * DAY };
 const SERIES = /** @type {const} */ ([
   { key: "used", name: "Used", color: "blue" },
-  { key: "free", name: "Free", color: "grey" },
+  // The history does not distinguish the two.
+  { key: "free", name: "Available or held", color: "grey" },
 ]);
 
 /**
