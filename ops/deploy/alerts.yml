@@ -435,6 +435,26 @@ groups:
           description: "New routers will not get a delegated prefix once this pool is exhausted."
           page: docs/operate/monitoring.md#leaseholdprefixpoolnearlyfull
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdprefixpoolnearlyfull
+      # Subnets of both families, and prefix pools. It is in this group because the alert needs the rules above.
+      - record: leasehold:available:ratio
+        expr: |
+          sum by (cluster, vpn, subnet) (max by (cluster, vpn, subnet, pool) (leasehold_pool_available{kind!="prefix"}))
+            / sum by (cluster, vpn, subnet) (max by (cluster, vpn, subnet, pool) (leasehold_pool_size{kind!="prefix"}))
+          or max by (cluster, vpn, pool) (leasehold_pool_available{kind="prefix"})
+            / max by (cluster, vpn, pool) (leasehold_pool_size{kind="prefix"})
+      - alert: LeaseholdAddressesHeld
+        expr: |
+          count by (cluster) (leasehold:available:ratio < 0.05
+            and (leasehold:subnet_free:ratio or leasehold:subnet_free6:ratio
+              or leasehold:pool_free_prefixes / (leasehold:pool_free_prefixes + leasehold:pool_used_prefixes)) >= 0.05)
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} subnet(s) or prefix pool(s) are running out of addresses, because free addresses are held"
+          action: "Run `leasehold status` to see which ones. Start the server whose addresses are held, or add a pool."
+          description: "New clients will not get an address once the available ones are used up."
+          page: docs/operate/monitoring.md#leaseholdaddressesheld
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdaddressesheld
       - alert: LeaseholdNoIpv6Lease
         expr: |
           sum by (cluster, reason) (increase(leasehold_dhcp6_refusals_total{reason=~"no_address|no_prefix"}[15m])

@@ -3,6 +3,7 @@
 # LeaseholdMemberFarAway and LeaseholdLinkSlow need a bad link, so only rules_test.yml has them. It also has
 # LeaseholdDefaultLimitRefuses, whose counter the suite `abuse` raises. faults6.sh has the stages of DHCPv6.
 # LeaseholdPartnerMayServe needs a pair: outage_test.yml has its rule, and the suite `cluster` its gauge.
+# LeaseholdAddressesHeld has its rule in utilization_test.yml, and tests/status checks its gauges.
 # LeaseholdBackupNeverSucceeded needs systemd: backup_test.yml has its rule, and tests/packages/units.sh its gauge.
 #
 # Usage: alerts.sh
@@ -166,6 +167,8 @@ fires() {
   local alert wanted='' optional=()
   # Many faults also cost the redundancy. The stage `coverage` checks that alert.
   [ "$stage" = coverage ] || optional+=(LeaseholdNotRedundant)
+  # These faults hold the addresses of every server.
+  [[ $stage != @(no_quorum|conflict) ]] || optional+=(LeaseholdAddressesHeld)
   for alert in $(printf '%s\n' "${@:2}" | LC_ALL=C sort); do
     case $alert in *\?) optional+=("${alert%\?}") ;; *) wanted+=" $alert" ;; esac
   done
