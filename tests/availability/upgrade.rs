@@ -63,6 +63,10 @@ impl Release {
         self.format >= 7
     }
 
+    fn has_can_stop(&self) -> bool {
+        self.format >= 8
+    }
+
     fn network(&self) -> String {
         [NETWORK, if self.has_ipv6() { NETWORK6 } else { "" }].concat()
     }
@@ -112,6 +116,9 @@ impl Upgrade {
         // With `drain` a client may have to repeat a message, but none waits for a failover.
         self.roll(PIONEER, new).context("the first upgrade")?;
         self.shows(PIONEER, &[(PIONEER, NEW.0), (LAST, self.from.version)])?;
+        if self.from.has_can_stop() {
+            self.each_server_can_stop()?;
+        }
         self.member(LAST).succeed(&["cluster", "transfer", "--to", "2"])?;
         self.change(PIONEER)?;
         if !self.from.has_cluster_tokens() {
@@ -164,6 +171,14 @@ impl Upgrade {
 
     fn served(&self, by: Option<u64>) -> Result<()> {
         self.stage.served(&AckTail::at_end(&self.stage.acks()), by)
+    }
+
+    /// Each release understands the reports of the other.
+    fn each_server_can_stop(&self) -> Result<()> {
+        for (asked, stopped) in [(LAST, "1"), (LAST, "2"), (PIONEER, "1"), (PIONEER, "2")] {
+            self.member(asked).succeed(&["cluster", "can-stop", stopped, "--wait", "3m"])?;
+        }
+        Ok(())
     }
 
     /// Gives a member another program, as docs/operate/upgrade.md says.

@@ -7,6 +7,7 @@ mod backup;
 mod bootstrap;
 mod bulk_truth;
 mod byte_order_marks;
+mod capacity;
 mod catch_up6;
 mod certificates;
 mod clock_skew;

@@ -555,6 +555,7 @@ mod tests {
     fn member(id: u64, contact: bool) -> Member {
         Member {
             server_id: None,
+            stopped_at: None,
             id,
             name: format!("m{id}"),
             role: MemberRole::Server,

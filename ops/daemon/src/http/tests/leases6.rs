@@ -95,8 +95,9 @@ impl Called {
     pub(super) fn gauges(&self) -> Vec<String> {
         let recorder = PrometheusBuilder::new().build_recorder();
         let (running, (pools, members)) = (&self.member.running, Default::default());
+        let overview = self.member.overview();
         metrics::with_local_recorder(&recorder, || {
-            crate::metrics::refresh(running, &pools, &members, &Default::default())
+            crate::metrics::refresh(running, &pools, &members, &overview)
         });
         let text = recorder.handle().render();
         let lines = text.lines().filter_map(|line| line.strip_prefix("leasehold_"));

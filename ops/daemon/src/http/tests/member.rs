@@ -4,6 +4,7 @@ use super::*;
 use crate::answers::Answers;
 use crate::feed::console_records::ConsoleRecords;
 use crate::monitor::findings::{PacketPath, Sockets};
+use crate::monitor::overview::{Currency, Overview};
 use crate::monitor::readings::{Meter, Taps};
 use crate::monitor::{Monitor, Sources};
 use crate::questions::Run;
@@ -143,6 +144,10 @@ impl TestMember {
         self.runtime.block_on(self.running.init()).expect("it has no cluster yet");
         self.wait_for(Mode::Quorum);
         self
+    }
+
+    pub(super) fn overview(&self) -> Arc<Overview> {
+        self.runtime.block_on(self.monitor.overview(Currency::Local))
     }
 
     pub(super) fn directory(&self) -> &Path {

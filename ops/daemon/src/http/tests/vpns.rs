@@ -205,7 +205,7 @@ fn pools_and_their_metrics_are_counted_by_vpn() {
             &called.member.running,
             &PoolGauges::default(),
             &MemberGauges::default(),
-            &Default::default(),
+            &called.member.overview(),
         )
     });
     let text = recorder.handle().render();

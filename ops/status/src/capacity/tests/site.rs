@@ -74,8 +74,8 @@ impl Site {
         for command in [
             Command::Enroll { member: ME, name, role: Role::Server, server_identifier, key: None },
             Command::ContactRestored { member: ME, session: Session(1) },
-            Command::RaiseVersion { version: Version::NEWEST },
-            Command::SetSalt(Salt([7; 16])),
+            Command::RaiseVersion { version: Version(9) },
+            Command::SetSalt(Salt(7)),
             Command::Configure { replaces_revision: 0, settings },
             Command::SetBuckets { buckets: BucketMap::default().shared_by(&[ME]) },
         ] {
@@ -203,8 +203,10 @@ fn exchange6(client: Client, context: &Context<'_>) -> Result<Vec<Command>, Drop
             v6::Intent::Drop(reason) => return Err(reason),
             v6::Intent::Promise { commands, .. } => return Ok(commands),
             v6::Intent::Reply(plan) => {
-                if let Some(reason) = plan.summary().refusal {
-                    return Err(reason);
+                match plan.summary().reason {
+                    "no_address" => return Err(DropReason::NoAddress),
+                    "no_prefix" => return Err(DropReason::NoPrefix),
+                    reason => assert_eq!(reason, ""),
                 }
                 let mut reply = Vec::new();
                 v6::encode_reply(&plan, &mut reply);
