@@ -235,6 +235,10 @@ fn silent(member: &Member, evidence: &Evidence) -> ServiceProblem {
 
 /// Adds why a server of a pair does not go on alone.
 fn with_sign(mut found: ServiceProblem, member: &Member, evidence: &Evidence) -> ServiceProblem {
+    // A sign may date from before the member was replaced, and then explains nothing.
+    if member.reason.as_deref() == Some(SilentReason::Replaced.as_str()) {
+        return found;
+    }
     if let Some(sign) = evidence.findings_of(member.id).and_then(|it| it.sign.as_ref()) {
         found.detail += &format!(
             " This server's partner appears to be serving clients independently (`{sign}`)."

@@ -133,6 +133,8 @@ fn a_member_that_cannot_return_by_itself_gets_advice_that_works() {
     let replaced = json!({ "mode": "silent", "reason": "replaced" });
     let clone = advice(&pair(&replaced, [replaced.clone(), json!({})]));
     assert!(clone.starts_with("If this machine is a copy") && clone.contains("cluster rejoin"));
+    let sign = Findings { sign: Some("peer_port".to_owned()), ..Findings::default() };
+    assert_eq!(advice(&pair(&replaced, [replaced.clone(), json!({})]).with(1, sign)), clone);
 }
 
 #[test]
