@@ -34,9 +34,12 @@ fn shortages(evidence: &Evidence, is_ipv6: bool) -> Vec<&SupplyUse> {
     {
         return Vec::new();
     }
-    // A pool of one address is meant to be full. If a client is refused, that is the problem.
+    // An IPv4 pool of one address, as on a point-to-point link, is meant to be full. If a client is
+    // refused, that is the problem.
     let is_short = |supply: &&SupplyUse| {
-        supply.is_ipv6() == is_ipv6 && supply.level() > Level::Normal && supply.counts.size > 1
+        supply.is_ipv6() == is_ipv6
+            && supply.level() > Level::Normal
+            && (is_ipv6 || supply.counts.size > 1)
     };
     let mut short = Vec::from_iter(evidence.supplies.iter().filter(is_short));
     short.sort_by_key(|supply| {
