@@ -25,6 +25,7 @@ jobs:
           - clients
           - floods
           - availability
+          - status
           - relay-scale
           - soak
           - upgrade-0.1.0

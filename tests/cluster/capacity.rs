@@ -2,6 +2,7 @@
 
 use anyhow::{Result, ensure};
 use serde_json::Value;
+use tests::client::Client;
 use tests::cluster::{Cluster, seen, wait_until_redundant};
 use tests::member::MemberProcess;
 use tests::subscribers::Subscribers;
@@ -82,4 +83,14 @@ fn a_removed_pool_reports_zero() -> Result<()> {
     becomes(2.0)?;
     cluster.apply(&network("10.16.0.13").replace("exclude", "# exclude"))?;
     becomes(0.0)
+}
+
+#[test]
+fn pools_are_used_in_address_order() -> Result<()> {
+    let network =
+        network("10.16.0.10").replace("pools = [", "pools = [\"10.16.0.200-10.16.0.250\", ");
+    let cluster = Cluster::start_with(1, false, &network)?;
+    let address = Client::new(1).obtain(&cluster.relay(1, 0)?)?.yiaddr;
+    ensure!(address.octets()[3] < 200, "the first client got {address}");
+    Ok(())
 }

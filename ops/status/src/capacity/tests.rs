@@ -85,14 +85,8 @@ fn network(links: &[LinkPlan]) -> Result<String, std::fmt::Error> {
                 (Lease::Ipv4, 0) if plan.has_router_in_pool => {
                     writeln!(text, "options = {{ routers = [\"{base}11\"] }}")?;
                 }
-                (Lease::Ipv4, 1) if plan.is_known_only => {
+                (_, 1) if plan.is_known_only => {
                     writeln!(text, "clients = {{ known_only = true }}")?;
-                    for number in 0..site::CLIENTS_MAX {
-                        write!(
-                            text,
-                            "[[subnet.reservation]]\nmac = \"02:00:00:00:01:{number:02x}\"\n"
-                        )?;
-                    }
                 }
                 _ => {}
             }

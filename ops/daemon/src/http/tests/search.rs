@@ -128,7 +128,7 @@ fn the_map_counts_each_address_by_its_use() {
     let map = page(&called, "/v1/address-map?prefix=10.0.0.0/16");
     let first = json!({
         "first": "10.0.0.0", "leased": 3, "reserved_leased": 1, "reserved": 1, "declined": 0,
-        "ended": 1, "unused": 85, "outside": 165,
+        "ended": 1, "unused": 85, "held": 0, "outside": 165,
     });
     assert_eq!((&map["items"][0], &map["cell_size"]), (&first, &json!(256)));
     assert_eq!(map["items"][201]["unused"], 256);

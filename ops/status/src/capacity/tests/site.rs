@@ -5,12 +5,13 @@ use crate::evidence::Evidence;
 use crate::samples::{NOW, healthy};
 use ops_api::utilization::UtilizationKind;
 use replication_ledger::{
-    Batch, BucketMap, Command, LedgerView, LogTime, MemberId, Proposal, ReferenceTable, Role, Salt,
-    Session, Timestamp, Version, apply,
+    Batch, BucketMap, Command, HardwareAddress, Host, HostChange, LedgerView, LogTime, MemberId,
+    Proposal, ReferenceTable, ReplacedHost, ReservationKey, Role, Salt, Session, Timestamp,
+    Version, apply,
 };
 use replication_member::{Knowledge, Mode, plan_grants};
 use server_rules::{
-    Arrival, DecisionContext, DropReason, Intent, MemberFacts, NetworkIndex, OfferLimits, Offers,
+    Arrival, DecisionContext, Intent, MemberFacts, NetworkIndex, OfferLimits, Offers,
     ParsedMessage, decide, v6,
 };
 use server_wire::v6::{IaType, MessageType, OptionCode as Code6, Packet, RelayHeader, Writer};
@@ -58,6 +59,13 @@ pub(super) fn relay6(link: u8) -> Ipv6Addr {
     Ipv6Addr::new(0x2001, 0xdb8, 0xa, link.into(), 0, 0, 0, 1)
 }
 
+/// Returns a host without an address, which makes the client with this number known.
+fn known_host(number: u8) -> HostChange {
+    let key = ReservationKey::Hardware(HardwareAddress::new(1, &[2, 0, 0, 0, 1, number]));
+    let host = Host::new(&format!("host-{number}"), [key]);
+    HostChange { name: host.name.clone(), replaces: ReplacedHost::Any, host: Some(host.into()) }
+}
+
 pub(super) struct Site {
     pub(super) evidence: Evidence,
     table: ReferenceTable,
@@ -85,6 +93,8 @@ impl Site {
             indexes: vec![(ME, site.table.globals().applied_index)],
         }]);
         site.commit(plan_grants(&site.table));
+        let hosts = (0..CLIENTS_MAX).map(known_host).collect();
+        site.commit(vec![Command::ChangeHosts { change: Box::default(), hosts }]);
         site.index = NetworkIndex::new(&site.table.globals().settings);
         assert_eq!(site.table.globals().settings.revision, 1);
         site
@@ -112,11 +122,11 @@ impl Site {
 
     /// True if the client would be refused because its pools have nothing left.
     pub(super) fn lacks_address(&mut self, client: Client) -> bool {
-        matches!(self.exchange(client), Err(DropReason::NoAddress | DropReason::NoPrefix))
+        matches!(self.exchange(client), Err("no_address" | "no_prefix"))
     }
 
     /// Returns the commands that would grant the client a lease.
-    fn exchange(&self, client: Client) -> Result<Vec<Command>, DropReason> {
+    fn exchange(&self, client: Client) -> Result<Vec<Command>, &'static str> {
         let now = Timestamp::from_seconds(NOW);
         let context = DecisionContext {
             view: &self.table,
@@ -139,7 +149,7 @@ impl Site {
 
 type Context<'a> = DecisionContext<'a, ReferenceTable>;
 
-fn exchange4(client: Client, context: &Context<'_>) -> Result<Vec<Command>, DropReason> {
+fn exchange4(client: Client, context: &Context<'_>) -> Result<Vec<Command>, &'static str> {
     let (mut offers, mut offered) = (Offers::new(OfferLimits::default()), None::<Ipv4Addr>);
     let mut header = Header::new(Op::BootRequest);
     header.set_chaddr(1, &[2, 0, 0, 0, client.is_known.into(), client.number]);
@@ -161,7 +171,7 @@ fn exchange4(client: Client, context: &Context<'_>) -> Result<Vec<Command>, Drop
         let arrival =
             Arrival { source: header.giaddr, source_port: 67, local: SERVER_ID, link: None };
         match decide(&ParsedMessage::new(&message), arrival, context, &mut offers) {
-            Intent::Drop(reason) => return Err(reason),
+            Intent::Drop(reason) => return Err(reason.as_str()),
             Intent::Reply(plan) if offered.is_none() => offered = Some(plan.yiaddr()),
             Intent::Promise { command, .. } => return Ok(vec![command]),
             other => panic!("{other:?}"),
@@ -169,7 +179,7 @@ fn exchange4(client: Client, context: &Context<'_>) -> Result<Vec<Command>, Drop
     }
 }
 
-fn exchange6(client: Client, context: &Context<'_>) -> Result<Vec<Command>, DropReason> {
+fn exchange6(client: Client, context: &Context<'_>) -> Result<Vec<Command>, &'static str> {
     let (mut offers, mut server) = (Offers::new(OfferLimits::default()), None::<Vec<u8>>);
     let ia_type = if client.lease == Lease::Prefix { IaType::Prefix } else { IaType::Address };
     let source = relay6(client.link);
@@ -178,7 +188,8 @@ fn exchange6(client: Client, context: &Context<'_>) -> Result<Vec<Command>, Drop
         let write_message = |writer: &mut Writer<'_>| {
             let kind = if server.is_some() { MessageType::REQUEST } else { MessageType::SOLICIT };
             writer.header(kind, [1, 2, 3]);
-            writer.option(Code6(1), &[0, 3, 0, 1, 2, 0, 0, 0, 0, client.number]);
+            writer
+                .option(Code6(1), &[0, 3, 0, 1, 2, 0, 0, 0, client.is_known.into(), client.number]);
             server.iter().for_each(|duid| writer.option(Code6(2), duid));
             writer.option(
                 Code6(16),
@@ -194,19 +205,19 @@ fn exchange6(client: Client, context: &Context<'_>) -> Result<Vec<Command>, Drop
                 link_address: source,
                 peer_address: Ipv6Addr::new(0xfe80, 0, 0, 0, 0, 0, 0, client.number.into()),
             });
+            writer.option(Code6(79), &[0, 1, 2, 0, 0, 0, client.is_known.into(), client.number]);
             writer.option(Code6::RELAY_MESSAGE, &inner);
         };
         Writer::append(&mut octets, write_relay).unwrap();
         let packet = Packet::decode(&octets).unwrap();
         let arrival = v6::Arrival { source, source_port: 547, link: None, frame_source: None };
         match v6::decide(&v6::ParsedMessage::new(&packet, arrival), context, &mut offers) {
-            v6::Intent::Drop(reason) => return Err(reason),
+            v6::Intent::Drop(reason) => return Err(reason.as_str()),
             v6::Intent::Promise { commands, .. } => return Ok(commands),
             v6::Intent::Reply(plan) => {
-                match plan.summary().reason {
-                    "no_address" => return Err(DropReason::NoAddress),
-                    "no_prefix" => return Err(DropReason::NoPrefix),
-                    reason => assert_eq!(reason, ""),
+                let reason = plan.summary().reason;
+                if !reason.is_empty() {
+                    return Err(reason);
                 }
                 let mut reply = Vec::new();
                 v6::encode_reply(&plan, &mut reply);
