@@ -69,7 +69,8 @@ export function poolHoldsCard(cluster) {
     );
   return card(
     { title: "Held addresses", actions },
-    available + held > 0 &&
+    available !== null &&
+      available + held > 0 &&
       facts([
         ["Available IPv4", number(available)],
         ["Held IPv4", number(held)],
