@@ -1,13 +1,14 @@
 """Fixed scenarios for the promises that no generated state checks."""
 
 import threading
+import time
 from functools import partial
 
 import claims
 import faults
 from clients import Clients
 from faults import Fault
-from lab import PATIENCE, Failure, Lab, poll, wait_for
+from lab import PATIENCE, Failure, Lab, poll, run, wait_for
 from network import Link, Pool
 
 # Longer than two exchanges of findings between members.
@@ -54,6 +55,20 @@ def equally_impaired(name):
         for impaired in lab.servers:
             wait_for(f"a problem of {impaired.name}", partial(has_problem, impaired), 0.5)
         restart(server, clients, [working])
+
+
+def restart_keeps_firewall_fault(type):
+    lab, clients, kinds = start("ss", types=(type,))
+    server, partner = lab.servers
+    faults.apply(Fault("server drops replies", partner.number), lab)
+    clients.serve(kinds * 16)
+    wait_for("the partner's problem", partial(has_problem, partner), 0.5)
+    time.sleep(1)
+    restart(partner, clients, [])
+    status, output = server.command("cluster", "can-stop", "--wait", "5s")
+    require(status == 1 and "cannot send replies" in output, f"the restart has hidden the firewall: {output}")
+    run(*partner.inside, "nft", "flush", "ruleset")
+    wait_for("the end of the partner's problem", lambda: not has_problem(partner), 0.5)
 
 
 def drain_needs_a_partner(name, observers):
@@ -129,6 +144,8 @@ def rolling_restart(roles):
 SCENARIOS = {
     "both-disks-nearly-full": partial(equally_impaired, "nearly full disk"),
     "both-without-route": partial(equally_impaired, "no route"),
+    "restart-with-firewall": partial(restart_keeps_firewall_fault, "ipv4"),
+    "restart-with-firewall6": partial(restart_keeps_firewall_fault, "ipv6"),
     "drain-without-route": partial(drain_needs_a_partner, "no route", observers=16),
     "drain-without-address": partial(drain_needs_a_partner, "no listen address", observers=0),
     "buckets": buckets_follow_obstacles,

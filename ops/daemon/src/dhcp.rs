@@ -72,7 +72,7 @@ pub(crate) fn serve(
         recent: service.recent_clients(),
         recent6: config.dhcp6.as_ref().map(|_| service.recent_clients6()),
         health: service.socket_health(),
-        sockets: Sockets::of(config, listeners.route_check()),
+        sockets: Sockets::of(config, listeners.route_check(), &service.socket_health()),
     });
     server_net::run(listeners, Arc::new(service)).map_err(ServeError::Dhcp)
 }

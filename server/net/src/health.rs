@@ -99,6 +99,12 @@ impl SocketHealth {
         self.refused.lock().take_if(|reply| had_failed && reply.to.ip() == relay);
     }
 
+    /// Notes a relay agent that an earlier run could not reach. `at` is the time of its last message.
+    pub fn restore_refusal(&self, relay: IpAddr, at: Instant) {
+        let seen = SeenRelay { sightings: RELAY_SIGHTINGS_MIN, at, has_refusal: true };
+        self.relay_agents.lock().insert(relay, seen);
+    }
+
     /// Notes a relay agent, unless another thread uses the list: it will send again.
     pub(crate) fn note_relay_agent(&self, address: IpAddr, at: Instant, is_refused: bool) {
         let Some(mut agents) = self.relay_agents.try_lock() else { return };

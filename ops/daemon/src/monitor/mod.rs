@@ -15,6 +15,7 @@ pub(crate) mod readings;
 mod reports;
 mod routes;
 mod trend_file;
+mod unreachable_file;
 
 use crate::bootstrap_state::BootstrapState;
 use crate::feed::console_records::ConsoleRecords;
@@ -66,6 +67,7 @@ impl Monitor {
             coverage::run(&self),
             reports::run(&self),
             findings::steer_clients(&self),
+            unreachable_file::persist(&self),
             inventory_tasks::run(&self, &data_dir),
             self.meter.run(),
         );

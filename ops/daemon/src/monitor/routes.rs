@@ -2,11 +2,13 @@
 
 use super::Monitor;
 use super::cached::Cached;
+use super::unreachable_file::UnreachableFile;
+use crate::runtime::lock;
 use ops_status::findings::{RELAYS_MAX, UnreachableRelay};
 use server_net::{RouteCheck, SeenRelay, SocketHealth};
 use std::collections::BTreeSet;
 use std::net::IpAddr;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 /// With thousands of relay agents, a result is kept for up to this long.
@@ -25,11 +27,22 @@ pub(super) struct Failures {
 pub(crate) struct Routes {
     check: RouteCheck,
     failures: Cached<Failures>,
+    /// Until the task that writes it has started.
+    file: Mutex<Option<UnreachableFile>>,
 }
 
 impl Routes {
-    pub(crate) fn new(check: RouteCheck) -> Routes {
-        Routes { check, failures: Cached::default() }
+    pub(super) fn new(check: RouteCheck, file: UnreachableFile) -> Routes {
+        Routes { check, failures: Cached::default(), file: Mutex::new(Some(file)) }
+    }
+
+    pub(super) fn take_file(&self) -> Option<UnreachableFile> {
+        lock(&self.file).take()
+    }
+
+    /// Returns the last result, unless it may have been measured during the shutdown.
+    pub(super) fn last_valid_failures(&self) -> Option<Arc<Failures>> {
+        self.failures.latest().filter(|_| self.check.is_open())
     }
 
     pub(super) fn failures(&self, monitor: &Monitor, health: &SocketHealth) -> Arc<Failures> {

@@ -30,6 +30,11 @@ impl RouteCheck {
         RouteCheck { v4: Arc::downgrade(&sockets.v4), v6: Arc::downgrade(&sockets.v6) }
     }
 
+    /// False once the sockets are closed. Every check then succeeds.
+    pub fn is_open(&self) -> bool {
+        self.v4.strong_count() > 0 && self.v6.strong_count() > 0
+    }
+
     /// Looks up the route to a relay agent. Nothing is sent.
     ///
     /// # Errors
