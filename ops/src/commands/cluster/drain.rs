@@ -58,8 +58,8 @@ pub(crate) struct DrainArguments {
     /// cluster
     #[arg(long)]
     until_restart: bool,
-    /// Drain the server even if clients would lose service, either because their relay agent cannot
-    /// reach another server or because no other server serves their address family
+    /// Drain the server even if the other servers cannot serve all of its clients, are at risk, or do
+    /// not report their state
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -83,13 +83,18 @@ pub(crate) fn drain(arguments: &DrainArguments) -> Result<()> {
         true => "the server will return to service automatically after it restarts".to_owned(),
         false => format!("run `cluster undrain {id}` to return the server to service"),
     };
+    let others = cluster.members.iter().filter(|other| {
+        other.id != id && other.role == MemberRole::Server && other.contact && other.drain.is_none()
+    });
+    let afterwards = match others.count() {
+        0 | 1 => "Warning: there is no failover while this server is drained",
+        _ => "The other servers will still provide failover",
+    };
     explain(
         arguments.member.yes,
         &format!(
             "{name} will hand over its clients and free addresses to the other servers. If it is \
-             the leader, it will also step down.\n\
-             Warning: in a two-server cluster, there is no failover while a server is drained; \
-             {way_back}."
+             the leader, it will also step down.\n{afterwards}; {way_back}."
         ),
     )?;
     let body = DrainRequest { member: Some(id), until_restart, force: arguments.force };
