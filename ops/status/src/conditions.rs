@@ -136,6 +136,7 @@ pub(crate) fn of(findings: &Findings) -> Vec<Condition<'_>> {
         // These are not faults of their own.
         offline_sections: _,
         also_unreachable: _,
+        served_interfaces: _,
     } = findings;
     let mut all = Vec::new();
     for (is_ipv6, links) in [(false, links), (true, links6)] {

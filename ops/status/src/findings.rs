@@ -8,6 +8,9 @@ use std::net::IpAddr;
 /// The most relay agents in one list. A report must stay small enough for a slow link.
 pub const RELAYS_MAX: usize = 64;
 
+/// The most served interfaces in one list.
+pub const INTERFACES_MAX: usize = 64;
+
 /// The report of one member.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -30,6 +33,9 @@ pub struct Findings {
     pub links6: Vec<(String, String)>,
     /// Those interfaces of both lists that are selected by a pattern.
     pub pattern_links: Vec<String>,
+    /// The working entries of `interfaces`, for DHCPv4 and DHCPv6. Releases before 0.4.0 do not send
+    /// them.
+    pub served_interfaces: Option<[Vec<String>; 2]>,
     /// Addresses of `listen` that the machine does not have.
     pub absent: Vec<IpAddr>,
     /// Relay agents to which the system sends no replies, sorted by address.
@@ -105,6 +111,11 @@ impl Findings {
     pub fn encode(&self) -> Vec<u8> {
         // These values always have a JSON form.
         serde_json::to_vec(self).unwrap_or_default()
+    }
+
+    /// Returns the first interfaces that it serves in one address family, if they are known.
+    pub(crate) fn interfaces(&self, is_ipv6: bool) -> Option<&[String]> {
+        Some(&self.served_interfaces.as_ref()?[usize::from(is_ipv6)])
     }
 
     /// Reads a report. Earlier releases check no routes, so a reply that they could not send to a

@@ -115,15 +115,27 @@ impl Relay {
             (false, _) => {
                 format!("Check that routes and firewalls allow replies from {lost} to get through")
             }
-            (true, true) => "Attach another server to the link, and list its interface in the \
-                             `interfaces` setting"
+            (true, true) => "Check that all servers are attached to the link, and list its \
+                             interface in their `interfaces` setting"
                 .into(),
             (true, false) => "Configure the relay agent to forward to all servers".into(),
         };
         format!(
-            "{step}. If using a single server is intentional, add {} to \
-             `cluster.single_server_relays`.",
+            "{step}. The next client request then updates the coverage. If using a single server \
+             is intentional, add {} to `cluster.single_server_relays`.",
             self.path.address
+        )
+    }
+
+    /// What to do if a server has not heard it yet.
+    pub(crate) fn advice_if_unconfirmed(&self) -> String {
+        let step = match self.path.is_direct {
+            true => "Check that all servers list the link's interface in `interfaces`",
+            false => "Check that the relay agent forwards to all servers",
+        };
+        format!(
+            "{step}, and wait for another client request. `leasehold cluster relays` lists the \
+             relay agents and links."
         )
     }
 }

@@ -2,11 +2,12 @@
 
 use super::Monitor;
 use super::routes::Routes;
+use super::unreachable_file::UnreachableFile;
 use crate::running_member::RunningMember;
 use crate::runtime::blocking;
 use ops_config::MemberConfig;
 use ops_status::conditions::should_yield;
-use ops_status::findings::{Findings, IgnoredOffers, UnservedClients, section};
+use ops_status::findings::{Findings, INTERFACES_MAX, IgnoredOffers, UnservedClients, section};
 use ops_status::recent_clients::{Judged, Suspects, Times};
 use replication_ledger::{LedgerView, Role};
 use replication_member::{Observation, Repair};
@@ -36,7 +37,7 @@ pub(crate) struct PacketPath {
 pub(crate) struct Sockets {
     /// `[dhcp]` and `[dhcp6]`, if member.toml has them.
     pub(crate) sections: [Option<Section>; 2],
-    routes: Routes,
+    pub(super) routes: Routes,
 }
 
 /// Where a server listens for one address family.
@@ -49,7 +50,7 @@ pub(crate) struct Section {
 }
 
 impl Sockets {
-    pub(crate) fn of(config: &MemberConfig, check: RouteCheck) -> Sockets {
+    pub(crate) fn of(config: &MemberConfig, check: RouteCheck, health: &SocketHealth) -> Sockets {
         let ipv4 = config.dhcp.as_ref().map(|dhcp| Section {
             listen: dhcp.listen.iter().copied().map(SocketAddr::V4).collect(),
             is_in_vrf: dhcp.vrf.is_some(),
@@ -60,7 +61,8 @@ impl Sockets {
             is_in_vrf: dhcp6.vrf.is_some(),
             interfaces: dhcp6.interfaces.clone(),
         });
-        Sockets { sections: [ipv4, ipv6], routes: Routes::new(check) }
+        let file = UnreachableFile::restore(&config.data_dir, health);
+        Sockets { sections: [ipv4, ipv6], routes: Routes::new(check, file) }
     }
 }
 
@@ -77,6 +79,11 @@ impl Section {
         findings.pattern_links.extend(matched.into_iter().cloned());
         findings.absent.extend(absent);
         is_offline && has_faults
+    }
+
+    fn served_interfaces(&self, failed_links: &[(String, String)]) -> Vec<String> {
+        let works = |name: &&String| failed_links.iter().all(|(failed, _)| failed != *name);
+        self.interfaces.iter().filter(works).take(INTERFACES_MAX).cloned().collect()
     }
 }
 
@@ -130,8 +137,13 @@ impl Monitor {
         let unreachable = routes.own.iter().filter(|relay| is_online(relay.address));
         let overflow = health.overflow().filter(|overflow| overflow.at.elapsed() < LATELY);
         let refused = health.refused_reply().filter(|reply| reply.at.elapsed() < LATELY);
+        let served = [0, 1].map(|family| {
+            let section = sockets.sections[family].as_ref();
+            section.map(|section| section.served_interfaces(&links[family])).unwrap_or_default()
+        });
         let [links, links6] = links;
         Findings {
+            served_interfaces: Some(served),
             links,
             links6,
             unreachable_relays: unreachable.cloned().collect(),

@@ -29,6 +29,9 @@ pub(crate) fn judge(evidence: &Evidence) -> Redundancy {
     let headline = match first {
         _ if servers == 0 => "Not redundant: the cluster has no servers".to_owned(),
         _ if servers == 1 => "Not redundant: there is only one server".to_owned(),
+        Some((_, obstacle)) if obstacle.kind == ObstacleKind::NoReport => {
+            format!("Not redundant: {}", obstacle.title)
+        }
         Some((name, obstacle)) => {
             format!("Not redundant: {name} cannot be stopped safely. {}", obstacle.title)
         }
@@ -117,7 +120,7 @@ impl<'e> Stop<'e> {
                 (format!("{name} is shut down"), format!("Start {name}."))
             }
             Some(Member { name, contact: false, .. }) => {
-                (format!("{name} is unreachable"), format!("Start {name}."))
+                (format!("{name} is unreachable"), format!("Start or reconnect {name}."))
             }
             Some(Member { name, id, drain: Some(_), .. }) => {
                 (format!("{name} is drained"), format!("Run `leasehold cluster undrain {id}`."))
@@ -259,8 +262,7 @@ impl<'e> Stop<'e> {
             obstacle(
                 ObstacleKind::UnconfirmedRelay,
                 format!("{relays} has not forwarded a client request to any other server yet"),
-                "Check that the relay agent forwards to all servers, and wait until it forwards \
-                 another client request. `leasehold cluster relays` lists the relay agents.",
+                unconfirmed[0].advice_if_unconfirmed(),
             )
         });
         certain.into_iter().chain(unconfirmed)

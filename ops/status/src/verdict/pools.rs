@@ -22,7 +22,7 @@ pub(super) fn problems(evidence: &Evidence) -> Vec<Judged> {
             supply.level() == Level::Full && supply.counts.held > supply.counts.waiting
         });
     let waits = evidence.cluster.waits.iter().filter_map(|own| wait(own, hold_refuses, evidence));
-    waits.chain(short().map(|supply| shortage(supply))).collect()
+    waits.chain(short().map(|supply| shortage(supply, evidence))).collect()
 }
 
 /// Returns the most urgent supplies of one family.
@@ -50,7 +50,7 @@ fn shortages(evidence: &Evidence, is_ipv6: bool) -> Vec<&SupplyUse> {
     short
 }
 
-fn shortage(supply: &SupplyUse) -> Judged {
+fn shortage(supply: &SupplyUse, evidence: &Evidence) -> Judged {
     let SupplyUse { kind, name, clients, subnet, vpn, counts, deadline } = supply;
     let (Counts { size, available, held, waiting, .. }, leases) = (counts, supply.leases());
     let mut detail = format!("Available to new clients: {available} of {size}.");
@@ -65,8 +65,8 @@ fn shortage(supply: &SupplyUse) -> Judged {
     }
     let advice = match kind {
         _ if held - waiting > *available => {
-            "Bring back the server whose addresses are held, or add a pool. `leasehold wait list` \
-             shows when the hold ends."
+            "`leasehold wait list` shows why the others are held, and how to end the hold. \
+             Alternatively, add a pool."
         }
         UtilizationKind::PrefixPool => {
             "Add a pool. If many clients have left the network, you can instead shorten the valid \
@@ -78,8 +78,17 @@ fn shortage(supply: &SupplyUse) -> Judged {
              `leasehold wait list` shows the addresses that cannot be reassigned yet."
         }
     };
+    let advice = match evidence.servers().find(|server| !server.contact) {
+        Some(absent) => format!(
+            "Start or reconnect {}: without it, its free {leases} and those of ended leases may \
+             not be reassigned yet. {advice}",
+            absent.name
+        ),
+        None => advice.to_owned(),
+    };
     let (found, service) = if supply.level() == Level::Full {
-        let title = format!("{name} has no free {leases}{clients}");
+        let state = if held > waiting { "available" } else { "free" };
+        let title = format!("{name} has no {state} {leases}{clients}");
         detail += " Existing leases are not affected.";
         (problem(ProblemKind::PoolFull, Critical, title, detail, advice), Service::Fails)
     } else {
@@ -112,6 +121,9 @@ fn wait(wait: &Wait, hold_refuses: bool, evidence: &Evidence) -> Option<Judged> 
     // Ending a hold-down risks duplicate addresses, so it is suggested only if clients need it.
     let advice = match is_recovery || hold_refuses {
         true => format!("If {}, run `{}`.", wait.statement, wait.command),
+        false if evidence.has_wait(&WaitKind::UnseenLeases) => {
+            "See `leasehold wait list`.".to_owned()
+        }
         false => "No action is needed as long as the pools have free addresses. See `leasehold \
                   wait list`."
             .to_owned(),

@@ -77,6 +77,12 @@ fn judge(condition: Condition<'_>, member: u64, evidence: &Evidence) -> Judged {
     });
     let is_idle = evidence.allocating().all(|server| server.id != member);
     let service = match condition {
+        Condition::LinkDown { is_ipv6, interface, is_pattern: false, .. }
+            if is_served_by_another(interface, is_ipv6, member, evidence) =>
+        {
+            found.detail = "Another server serves this link, which has no failover now.".to_owned();
+            Service::Unaffected
+        }
         // It is unknown whether another server is attached to the same link.
         Condition::LinkDown { .. } | Condition::Overflow { .. } => Service::MayFail,
         Condition::RefusedReply { .. } => Service::Fails,
@@ -97,7 +103,23 @@ fn judge(condition: Condition<'_>, member: u64, evidence: &Evidence) -> Judged {
     if service == Service::Fails {
         found.severity = Critical;
     }
+    let drained = evidence.servers().find(|other| other.id != member && other.drain.is_some());
+    if let Some(Member { id, name, .. }) = drained.filter(|_| service != Service::Unaffected) {
+        found.advice += &format!(" To let {name} take over, run `leasehold cluster undrain {id}`.");
+    }
     (found, service)
+}
+
+/// True if another server serves an interface of this name, and is not known to miss a direct link.
+fn is_served_by_another(interface: &str, is_ipv6: bool, member: u64, evidence: &Evidence) -> bool {
+    evidence.allocating().filter(|other| other.id != member).any(|other| {
+        let served = evidence.findings_of(other.id).and_then(|own| own.interfaces(is_ipv6));
+        let misses = |gap: &Relay| {
+            gap.path.is_direct && gap.path.address.is_ipv6() == is_ipv6 && !gap.may_reach(other.id)
+        };
+        served.is_some_and(|served| served.iter().any(|name| name == interface))
+            && !evidence.gaps.iter().any(misses)
+    })
 }
 
 /// Returns the texts for a condition of the member with this name.
@@ -111,7 +133,8 @@ pub(crate) fn describe(condition: Condition<'_>, name: &str) -> ServiceProblem {
             kind,
             format!("{name} cannot send replies to {to}"),
             &format!("The operating system reports: {error}."),
-            server_rules::advice("send_failed"),
+            "Check that the server has a route to this address, and that its firewall allows UDP \
+             replies to it.",
         )
     };
     let found = match condition {
@@ -145,7 +168,10 @@ pub(crate) fn describe(condition: Condition<'_>, name: &str) -> ServiceProblem {
             ),
         ),
         Condition::NoRoute(relay) => send_failed(ProblemKind::NoRoute, relay.address, &relay.error),
-        Condition::RefusedReply { to, error } => send_failed(ProblemKind::Unserved, to, error),
+        Condition::RefusedReply { to, error } => ServiceProblem {
+            advice: server_rules::advice("send_failed").to_owned(),
+            ..send_failed(ProblemKind::Unserved, to, error)
+        },
         Condition::Overflow { is_buffer_small } => warning(
             ProblemKind::Buffer,
             format!("{name} has dropped client messages"),

@@ -5,9 +5,12 @@ use super::*;
 use crate::capacity::SupplyUse;
 use crate::conditions::Effect;
 use crate::findings::Findings;
+use crate::relays::Relay;
 use crate::report::Report;
 use crate::samples::{self, NOW, faults, ignored, no_route, refused, supply};
+use replication_ledger::VpnNumber;
 use serde_json::{Value, json};
+use server_rules::coverage::{ClientPath, Reach};
 
 fn judge(evidence: &Evidence) -> Verdict {
     super::judge(evidence).0
@@ -338,4 +341,52 @@ fn ignored_offers_are_a_warning_and_an_outage_if_no_client_accepts_one() {
             (is_served, &Severity::Warning)
         );
     }
+}
+
+fn serving(interfaces: &[&str]) -> Findings {
+    let served = interfaces.iter().map(ToString::to_string).collect();
+    Findings { served_interfaces: Some([served, Vec::new()]), ..Findings::default() }
+}
+
+/// Returns a direct link that has reached m2, and m1 in this way.
+fn direct_link(at_first: Reach) -> Relay {
+    Relay {
+        subnet: crate::cidr::Cidr::parse("10.0.0.0/24").expect("a prefix"),
+        last_seen: Vec::new(),
+        path: ClientPath { vpn: VpnNumber::GLOBAL, address: [10, 0, 0, 0].into(), is_direct: true },
+        vpn: None,
+        is_exempt: false,
+        is_known: true,
+        servers: [(1, Some(at_first)), (2, Some(Reach::Receives))].into(),
+        last_client: NOW,
+    }
+}
+
+#[test]
+fn a_failed_interface_is_no_outage_if_another_server_serves_its_link() {
+    let down = Findings { links: vec![("eth1".into(), "down".into())], ..serving(&[]) };
+    let with = |other| healthy().with(2, down.clone()).with(1, other);
+    assert!(judge(&with(serving(&["eth1"]))).all_served);
+    for other in [serving(&["eth2"]), Findings::default(), down.clone()] {
+        assert!(!judge(&with(other)).all_served);
+    }
+    let gaps = vec![direct_link(Reach::Misses)];
+    assert!(!judge(&Evidence { gaps, ..with(serving(&["eth1"])) }).all_served);
+}
+
+#[test]
+fn a_link_that_only_a_stopped_server_has_heard_is_reported() {
+    let said_of = |own| {
+        let gaps = vec![direct_link(Reach::NotHeard)];
+        said(&Evidence { gaps, ..after_loss(None) }.with(1, own))
+    };
+    assert_eq!(said_of(serving(&[]))[0], "Some clients cannot get an address");
+    let warning = "warning: Link 10.0.0.0 has not reached any server that is in service yet";
+    assert!(said_of(serving(&["eth1"])).iter().any(|line| line == warning));
+}
+
+#[test]
+fn a_full_pool_names_the_absent_server_that_delays_reuse() {
+    let verdict = judge(&Evidence { supplies: vec![supply(40, 0, 0)], ..after_loss(None) });
+    assert!(verdict.items[0].advice.starts_with("Start or reconnect m2"), "{verdict:?}");
 }
