@@ -121,7 +121,7 @@ def rolling_restart(roles):
     failures = []
 
     def watch(member, is_done):
-        while not is_done.wait(0.3):
+        while not is_done.wait(0.05):
             try:
                 passes, verdict = claims.status(member)
                 require(passes, f"`status --check` fails at {member.name}: {verdict}")

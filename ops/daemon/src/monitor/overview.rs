@@ -4,16 +4,19 @@
 use super::Monitor;
 use super::reports::Patience;
 use crate::runtime::{self, blocking};
-use ops_api::cluster::Cluster;
+use ops_api::cluster::{Cluster, Member};
 use ops_status::capacity::{Capacity, UnsharedPool};
 use ops_status::report::{Abilities, Reports};
 use ops_status::{Assessment, Evidence, LedgerFacts, assess};
 use replication_ledger::{LedgerView, MemberId};
-use replication_member::Mode;
+use replication_member::{Mode, SilentReason};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::Mutex;
+
+const MERGE_WAIT: Duration = Duration::from_secs(2);
+const MERGE_POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The state of the cluster, and the conclusions drawn from it.
 pub(crate) struct Overview {
@@ -74,7 +77,27 @@ impl Monitor {
     }
 
     /// Judges the service from this member's state and the latest reports.
+    ///
+    /// When its partner returns, the survivor of a pair pauses briefly to merge its journal, and
+    /// then answers the waiting clients. That is an outage only if it lasts.
     async fn assess(self: &Arc<Self>) -> Arc<Overview> {
+        let deadline = Instant::now() + MERGE_WAIT;
+        loop {
+            let overview = self.assess_once().await;
+            let is_merging = |member: &Member| {
+                member.reason.as_deref() == Some(SilentReason::Returning.as_str())
+            };
+            if overview.assessment.verdict.all_served
+                || !overview.cluster.members.iter().any(is_merging)
+                || Instant::now() >= deadline
+            {
+                return overview;
+            }
+            tokio::time::sleep(MERGE_POLL_INTERVAL).await;
+        }
+    }
+
+    async fn assess_once(self: &Arc<Self>) -> Arc<Overview> {
         let monitor = Arc::clone(self);
         blocking(move || {
             let (evidence, capacity) = monitor.evidence();
