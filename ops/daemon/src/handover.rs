@@ -4,6 +4,7 @@
 use crate::running_member::RunningMember;
 use replication_ledger::MemberChange;
 use server_net::OfferTable;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::timeout;
 
@@ -20,5 +21,7 @@ pub(crate) async fn run(running: &RunningMember, offers: &OfferTable) {
     let _ = timeout(EVENT_DEADLINE, member.announce(MemberChange::Stopped)).await;
     let is_busy = || offers.has_offers(member.lease_time());
     let _ = timeout(CLIENTS_DEADLINE, member.hand_over_clients(is_busy)).await;
+    // The remaining offers were not accepted, and must not keep addresses from the other servers.
+    member.set_offered(Arc::new(|_| Vec::new()));
     let _ = timeout(ADDRESSES_DEADLINE, member.wait_until_last_addresses_have_moved()).await;
 }

@@ -222,8 +222,9 @@ fn must_wait(globals: &Globals, pool: KeyRange) -> bool {
     let serves = |id| globals.members.get(&id).is_some_and(MemberRecord::serves);
     let epoch_index = globals.assertion.map_or(0, |assertion| assertion.index);
     let is_moving = |(_, ownership)| match ownership {
+        // A server that was lost in the middle of a move delays that move by its whole authority.
         Ownership::Disowned { last, index } => {
-            !may_wait || last.is_some_and(serves) && index > epoch_index
+            !may_wait && last.is_none_or(serves) || last.is_some_and(serves) && index > epoch_index
         }
         Ownership::Owned(_) | Ownership::Reserved => false,
     };

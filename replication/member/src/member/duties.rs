@@ -100,8 +100,7 @@ impl Member {
                 false => self.phase == Phase::Serving && behind >= limits::LOG_TIME_OTHERS_MILLIS,
             };
             if self.mode(facts, globals) == Mode::Quorum && self.role == Role::Server {
-                commands.extend(plan_disowns(ledger, self.me, facts.offered));
-                commands.extend(self.plan_last_addresses(facts, ledger));
+                commands.extend(self.plan_transfers(facts, ledger));
             }
         }
         if writes_time || !commands.is_empty() {
@@ -109,15 +108,29 @@ impl Member {
         }
     }
 
-    fn plan_last_addresses(&self, facts: &Facts<'_>, ledger: &impl LedgerView) -> Vec<Command> {
+    /// Returns the commands that give free addresses to other servers.
+    // [AV-Q5] The offers of a server that cannot serve may never arrive. Its clients' retries would
+    // renew them for ever, so they keep no address from a working server that needs one.
+    fn plan_transfers(&self, facts: &Facts<'_>, ledger: &impl LedgerView) -> Vec<Command> {
         let now = facts.boot;
+        let works = |server| self.peers.serving(now).any(|other| other == server);
+        let yields = self.needs.is_deaf && self.peers.starved(now).any(|(server, _)| works(server));
+        let offered = |range| {
+            // This call also stops new offers from the range.
+            let offered = (facts.offered)(range);
+            if yields { Vec::new() } else { offered }
+        };
+        let mut commands = plan_disowns(ledger, self.me, offered);
         if self.needs.is_leaving {
             let heirs = Vec::from_iter(self.peers.staying(now));
-            return plan_stop_transfers(ledger, self.me, &heirs, facts.offered);
+            commands.extend(plan_stop_transfers(ledger, self.me, &heirs, offered));
+        } else {
+            let starved = self.peers.starved(now);
+            let starved =
+                starved.filter(|(_, pool)| yields || !self.needs.expects_client(*pool, now));
+            commands.extend(plan_last_addresses(ledger, self.me, starved, offered));
         }
-        let starved = self.peers.starved(now);
-        let starved = starved.filter(|(_, pool)| !self.needs.expects_client(*pool, now));
-        plan_last_addresses(ledger, self.me, starved, facts.offered)
+        commands
     }
 
     pub(super) fn watch_drains(

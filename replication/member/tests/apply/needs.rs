@@ -3,6 +3,8 @@
 use super::*;
 use replication_member::plan_last_addresses;
 
+const THIRD: MemberId = MemberId(9);
+
 // proves [AV-Q5]
 #[test]
 fn the_last_address_goes_to_the_server_that_has_a_client_for_it() {
@@ -25,6 +27,27 @@ fn the_last_address_goes_to_the_server_that_has_a_client_for_it() {
         cluster.housekeeping();
         assert_eq!(cluster.owner("10.0.0.8"), Some(Ownership::Owned(needy)));
     }
+}
+
+// proves [AV-Q5]
+#[test]
+fn an_unfinished_move_of_a_lost_server_does_not_block_other_moves() {
+    let mut cluster = Cluster::new();
+    for host in 1..=3 {
+        cluster.bind(A, &format!("10.0.0.{host}"), host);
+    }
+    cluster.done(B, Command::Disown { range: range("10.0.0.5", "10.0.0.8") });
+    let plan = |cluster: &Cluster| {
+        let starved = [(THIRD, ip("10.0.0.1"))].into_iter();
+        plan_last_addresses(&cluster.table, A, starved, |_| Vec::new())
+    };
+    let (name, role) = ("third".to_owned(), Role::Server);
+    cluster
+        .done(A, Command::Enroll { member: THIRD, name, role, server_identifier: None, key: None });
+    cluster.done(THIRD, Command::ContactRestored { member: THIRD, session: Session(1) });
+    assert_eq!(plan(&cluster), [], "the move may bring addresses");
+    cluster.done(A, Command::ContactLost { member: B });
+    assert_eq!(plan(&cluster), [Command::Disown { range: range("10.0.0.4", "10.0.0.4") }]);
 }
 
 // proves [AV-Q7]
