@@ -45,7 +45,10 @@ class Client:
                 self.offer = b""
         self.searches += not self.offer
         secs = SECS[min(self.searches, len(SECS)) - 1]
-        return self.message4(secs) if self.kind.family == 4 else self.message6(secs)
+        if self.kind.family == 4:
+            return self.message4(secs)
+        # In DHCPv6, each exchange has its own elapsed time.
+        return self.message6(SECS[self.requests % (REQUESTS_PER_OFFER + 1) - 1] if self.offer else secs)
 
     def message4(self, secs):
         link = self.kind.link

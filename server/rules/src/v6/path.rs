@@ -15,9 +15,14 @@ pub fn path_message<V: LedgerView>(
     context: &DecisionContext<'_, V>,
 ) -> Option<PathMessage> {
     let message = &parsed.packet.message;
+    let takeover = u32::from(context.settings().takeover_secs) * 100;
+    let has_waited =
+        message.elapsed_centiseconds().is_some_and(|elapsed| u32::from(elapsed) >= takeover.max(1));
     let step = match message.message_type {
         MessageType::SOLICIT if is_answered => Step::Offered,
         MessageType::SOLICIT | MessageType::REBIND => Step::Search,
+        // Every server answers such a Request, so it does not show whose Advertise was chosen.
+        MessageType::REQUEST if has_waited => return None,
         MessageType::REQUEST if is_answered => Step::Chosen,
         MessageType::REQUEST if context.mode.serves() => Step::PassedOver,
         _ => return None,
