@@ -61,8 +61,7 @@ def restart_keeps_firewall_fault(type):
     lab, clients, kinds = start("ss", types=(type,))
     server, partner = lab.servers
     faults.apply(Fault("server drops replies", partner.number), lab)
-    clients.serve(kinds * 16)
-    wait_for("the partner's problem", partial(has_problem, partner), 0.5)
+    wait_for("the probe", lambda: "cannot send replies" in server.command("cluster", "can-stop")[1], 1)
     time.sleep(1)
     restart(partner, clients, [])
     status, output = server.command("cluster", "can-stop", "--wait", "5s")

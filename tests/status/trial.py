@@ -7,6 +7,7 @@ import faults
 import oracle
 from clients import Clients, summary
 from lab import Failure, Lab, wait_for
+from network import Kind
 from states import EARLY_CLIENTS, TOPOLOGIES
 
 # How long a client tries, in seconds. The long time applies where a refusal fails the test, and outlasts the 10 s for
@@ -73,7 +74,7 @@ class Trial:
                 return claims
             time.sleep(1)
 
-    def probe(self, claims, is_promised):
+    def probe(self, claims, is_promised, is_after_stop=False):
         """Sends a new client of each kind, unless an earlier one has taken the last address that it could use."""
         probes = []
         for is_phone in False, True:
@@ -82,7 +83,10 @@ class Trial:
                 taken = sum(
                     it.lease is not None and it.kind.link is kind.link and it.kind.type == kind.type for it in probes
                 )
-                if kind.is_phone == is_phone and not 0 < claims.available_to(kind) <= taken:
+                # `can-stop` promises an address to the next client only, because the stopped server's share is held.
+                is_scarce = is_after_stop and Kind(kind.link, kind.type) in self.state.spare
+                is_exhausted = 0 < claims.available_to(kind) <= taken or (taken and is_scarce)
+                if kind.is_phone == is_phone and not is_exhausted:
                     wave.append(self.clients.new(kind, LONG if is_promised(kind) else SHORT))
             probes += self.clients.send(wave)
         return probes
@@ -108,7 +112,7 @@ class Trial:
             self.stopped.stop(HUNG_STOP_SECONDS)
         else:
             self.stopped.stop()
-        later = self.probe(second, lambda kind: oracle.must_survive(second, probes, kind))
+        later = self.probe(second, lambda kind: oracle.must_survive(second, probes, kind), is_after_stop=True)
         self.record.append(f"after the stop: {summary(later)}")
         found += oracle.wrong_stop(second, probes, later)
 

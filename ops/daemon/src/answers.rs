@@ -31,6 +31,7 @@ impl Answers {
         let (sources, running) = (&monitor.sources, &monitor.sources.running);
         Some(match (encoding::decode(question, "a question").ok()?, monitor.path.get()) {
             (ServerQuestion::Findings, _) => monitor.findings().encode(),
+            (ServerQuestion::ProbedFindings, _) => monitor.probed_findings().encode(),
             (ServerQuestion::TokenFile, _) => {
                 self.tokens.in_force().others.to_toml().unwrap_or_default().into()
             }

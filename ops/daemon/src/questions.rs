@@ -30,6 +30,8 @@ pub(crate) enum ServerQuestion {
     Paths(Cursor),
     /// The shared records that the sender lacks. A witness answers this, too.
     Records(RecordsRequest),
+    /// The same as `Findings`, after a test of the member's firewall. New in 0.4.0.
+    ProbedFindings,
 }
 
 /// A question of a member about the history.

@@ -99,8 +99,10 @@ impl SocketHealth {
         self.refused.lock().take_if(|reply| had_failed && reply.to.ip() == relay);
     }
 
-    /// Notes a relay agent that an earlier run could not reach. `at` is the time of its last message.
-    pub fn restore_refusal(&self, relay: IpAddr, at: Instant) {
+    /// Notes a known relay agent that a probe or an earlier run could not reach. `idle` is the time
+    /// since its last message.
+    pub fn note_refusal(&self, relay: IpAddr, idle: Duration) {
+        let at = Instant::now().checked_sub(idle).unwrap_or_else(Instant::now);
         let seen = SeenRelay { sightings: RELAY_SIGHTINGS_MIN, at, has_refusal: true };
         self.relay_agents.lock().insert(relay, seen);
     }

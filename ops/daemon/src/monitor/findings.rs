@@ -107,6 +107,14 @@ impl Monitor {
         }
     }
 
+    /// Tests the firewall, and then measures this member.
+    pub(crate) fn probed_findings(&self) -> Findings {
+        if let Some(PacketPath { health, sockets, .. }) = self.path.get() {
+            sockets.routes.probe(self, health);
+        }
+        self.findings()
+    }
+
     /// Returns the findings about sockets and routes, which are quick to measure.
     fn socket_findings(&self) -> Findings {
         let Some(PacketPath { health, sockets, .. }) = self.path.get() else {

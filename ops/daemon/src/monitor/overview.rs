@@ -28,7 +28,7 @@ pub(crate) struct Overview {
 /// How current the reports of the members must be.
 #[derive(Clone, Copy)]
 pub(crate) enum Currency {
-    /// Every member is asked, and a slow one is waited for. A stop depends on the result.
+    /// Every member tests its firewall, and a slow one is waited for. A stop depends on the result.
     Certain,
     /// Every member is asked. The recent report of a slow one is good enough.
     Fresh,
@@ -49,7 +49,7 @@ impl Monitor {
             tokio::join!(self.coverage.refresh(running), self.fetch_reports(patience, |_| true));
         };
         match currency {
-            Currency::Certain => ask_all(Patience::Long).await,
+            Currency::Certain => ask_all(Patience::Probing).await,
             Currency::Fresh => ask_all(Patience::Short).await,
             Currency::Local => {
                 let me = running.member.member_id();

@@ -27,6 +27,8 @@ pub(super) enum Patience {
     /// Briefly, if the member's previous report is recent.
     Short,
     Long,
+    /// As long, and the member first tests its firewall.
+    Probing,
 }
 
 /// The last result for each reachable member, and the time of its last answer.
@@ -91,11 +93,18 @@ impl Monitor {
         let is_brief = patience == Patience::Short && self.reports.has_recent(member.id);
         let timeout = if is_brief { SHORT_TIMEOUT } else { LONG_TIMEOUT };
         let answered = async {
+            let mut question = match patience {
+                Patience::Probing => ServerQuestion::ProbedFindings,
+                Patience::Short | Patience::Long => ServerQuestion::Findings,
+            };
             loop {
                 let decode =
                     |answer: &[u8]| Findings::decode(answer, |to| self.coverage.is_relay(to));
                 let left = timeout.saturating_sub(asked.elapsed());
-                match peers::ask(running, member, &ServerQuestion::Findings, left, decode).await {
+                match peers::ask(running, member, &question, left, decode).await {
+                    Report::OlderRelease if matches!(question, ServerQuestion::ProbedFindings) => {
+                        question = ServerQuestion::Findings;
+                    }
                     Report::NoAnswer(_) if asked.elapsed() + RETRY_INTERVAL < timeout => {
                         tokio::time::sleep(RETRY_INTERVAL).await;
                     }

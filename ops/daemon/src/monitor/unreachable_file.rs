@@ -1,7 +1,7 @@
 //! Stores the relay agents that this server cannot reach.
 //!
-//! Only a failed reply reveals a firewall rule. Without this file, a rolling restart would make the
-//! server look like a substitute for its partner.
+//! A restarted server knows no DHCPv6 relay agents, and none of its failed replies. Without this file,
+//! a rolling restart would make it look like a substitute for its partner.
 
 use super::Monitor;
 use crate::runtime::{self, blocking};
@@ -10,7 +10,7 @@ use ops_status::findings::UnreachableRelay;
 use server_net::SocketHealth;
 use std::net::IpAddr;
 use std::path::Path;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use storage::encoding;
 
 const FILE: &str = "unreachable-relays";
@@ -32,10 +32,10 @@ impl UnreachableFile {
     pub(crate) fn restore(data_dir: &Path, health: &SocketHealth) -> UnreachableFile {
         let (file, stored) = StateFile::open(data_dir, FILE, |bytes| encoding::decode(bytes, FILE));
         let stored: Relays = stored.unwrap_or_default();
-        let (now, wall) = (Instant::now(), runtime::now().seconds());
+        let wall = runtime::now().seconds();
         for (address, last_client) in &stored {
             let idle = Duration::from_secs(wall.saturating_sub(*last_client));
-            health.restore_refusal(*address, now.checked_sub(idle).unwrap_or(now));
+            health.note_refusal(*address, idle);
         }
         UnreachableFile { file, stored }
     }
@@ -73,6 +73,7 @@ pub(super) async fn persist(monitor: &Monitor) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::time::Instant;
 
     #[test]
     fn relay_agents_are_remembered_until_they_can_be_reached() {
