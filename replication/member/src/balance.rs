@@ -35,6 +35,8 @@ pub fn plan_frees(view: &impl LedgerView, limit: usize) -> Vec<Command> {
 /// The free addresses of each pool by server, counted once for one plan.
 struct FreeCounts<'a, V> {
     view: &'a V,
+    /// Servers that are stopping. They get a single address only if there is no other server.
+    leaving: &'a [MemberId],
     counts: BTreeMap<KeyRange, Vec<(MemberId, u64)>>,
 }
 
@@ -71,8 +73,11 @@ impl<V: LedgerView> FreeCounts<'_, V> {
         added: u64,
         last: Option<MemberId>,
     ) -> Option<MemberId> {
-        let poorest =
-            self.of(pool).iter_mut().min_by_key(|(id, count)| (*count, Some(*id) <= last, *id));
+        // A larger share is disowned only for the poorest server, and would be disowned again.
+        let leaving = if added == 1 { self.leaving } else { &[] };
+        let servers = self.of(pool).iter_mut();
+        let poorest = servers
+            .min_by_key(|(id, count)| (leaving.contains(id), *count, Some(*id) <= last, *id));
         let (owner, count) = poorest?;
         *count += added;
         Some(*owner)
@@ -82,9 +87,10 @@ impl<V: LedgerView> FreeCounts<'_, V> {
 /// For the leader: grants each disowned range to the server with the fewest free addresses in that
 /// pool, once its old owner has settled the disown. Ranges of owners whose authority is over are
 /// disowned first. The rest of a large move follows with the next plans.
-pub fn plan_grants(view: &impl LedgerView) -> Vec<Command> {
+// [AV-Q5] An address of a `leaving` server would be held until that server is back.
+pub fn plan_grants(view: &impl LedgerView, leaving: &[MemberId]) -> Vec<Command> {
     let globals = view.globals();
-    let mut free = FreeCounts { view, counts: BTreeMap::new() };
+    let mut free = FreeCounts { view, leaving, counts: BTreeMap::new() };
     let mut commands = Vec::new();
     for (range, ownership) in globals.ownership.iter() {
         if commands.len() >= limits::MOVES_MAX {

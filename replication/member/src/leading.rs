@@ -113,7 +113,8 @@ impl Leading {
             commands.extend(plan_expiry(ledger, limits::HOUSEKEEPING_ADDRESSES_MAX));
         }
         commands.extend(plan_frees(ledger, limits::HOUSEKEEPING_ADDRESSES_MAX));
-        commands.extend(plan_grants(ledger));
+        let leaving = peers.iter().filter(|(_, state)| state.report.is_leaving());
+        commands.extend(plan_grants(ledger, &Vec::from_iter(leaving.map(|(id, _)| id))));
         // A drained leader hands over the lead before its buckets move. Otherwise it would stop
         // answering its clients before their new servers begin.
         if !globals.draining.contains(&me) {

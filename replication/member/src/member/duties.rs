@@ -100,7 +100,8 @@ impl Member {
                 false => self.phase == Phase::Serving && behind >= limits::LOG_TIME_OTHERS_MILLIS,
             };
             if self.mode(facts, globals) == Mode::Quorum && self.role == Role::Server {
-                commands.extend(self.plan_transfers(facts, ledger));
+                commands.extend(plan_disowns(ledger, self.me, facts.offered));
+                commands.extend(self.plan_last_addresses(facts, ledger));
             }
         }
         if writes_time || !commands.is_empty() {
@@ -108,29 +109,15 @@ impl Member {
         }
     }
 
-    /// Returns the commands that give free addresses to other servers.
-    // [AV-Q5] The offers of a server that cannot serve may never arrive. Its clients' retries would
-    // renew them for ever, so they keep no address from a working server that needs one.
-    fn plan_transfers(&self, facts: &Facts<'_>, ledger: &impl LedgerView) -> Vec<Command> {
+    fn plan_last_addresses(&self, facts: &Facts<'_>, ledger: &impl LedgerView) -> Vec<Command> {
         let now = facts.boot;
-        let works = |server| self.peers.serving(now).any(|other| other == server);
-        let yields = self.needs.is_deaf && self.peers.starved(now).any(|(server, _)| works(server));
-        let offered = |range| {
-            // This call also stops new offers from the range.
-            let offered = (facts.offered)(range);
-            if yields { Vec::new() } else { offered }
-        };
-        let mut commands = plan_disowns(ledger, self.me, offered);
         if self.needs.is_leaving {
             let heirs = Vec::from_iter(self.peers.staying(now));
-            commands.extend(plan_stop_transfers(ledger, self.me, &heirs, offered));
-        } else {
-            let starved = self.peers.starved(now);
-            let starved =
-                starved.filter(|(_, pool)| yields || !self.needs.expects_client(*pool, now));
-            commands.extend(plan_last_addresses(ledger, self.me, starved, offered));
+            return plan_stop_transfers(ledger, self.me, &heirs, facts.offered);
         }
-        commands
+        let starved = self.peers.starved(now);
+        let starved = starved.filter(|(_, pool)| !self.needs.expects_client(*pool, now));
+        plan_last_addresses(ledger, self.me, starved, facts.offered)
     }
 
     pub(super) fn watch_drains(

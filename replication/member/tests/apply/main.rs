@@ -88,7 +88,7 @@ impl Cluster {
     fn housekeeping(&mut self) {
         let mut commands = plan_expiry(&self.table, 100);
         commands.extend(plan_frees(&self.table, 100));
-        commands.extend(plan_grants(&self.table));
+        commands.extend(plan_grants(&self.table, &[]));
         commands.extend(plan_buckets(self.table.globals(), &[]));
         for command in commands {
             self.command(W, command);
@@ -572,7 +572,7 @@ fn a_large_move_is_done_in_portions() {
     cluster.done(W, Command::ContactLost { member: B });
     cluster.now += 2 * 86_400;
     cluster.settle(&[A]);
-    let plan = plan_grants(&cluster.table);
+    let plan = plan_grants(&cluster.table, &[]);
     assert!((900..1_100).contains(&plan.len()), "{} commands", plan.len());
 }
 

@@ -50,6 +50,19 @@ fn an_unfinished_move_of_a_lost_server_does_not_block_other_moves() {
     assert_eq!(plan(&cluster), [Command::Disown { range: range("10.0.0.4", "10.0.0.4") }]);
 }
 
+// proves [AV-Q5]
+#[test]
+fn a_single_address_does_not_go_to_a_stopping_server() {
+    let mut cluster = Cluster::new();
+    let range = range("10.0.0.8", "10.0.0.8");
+    cluster.done(B, Command::Disown { range });
+    cluster.settle(&[A, B]);
+    for (leaving, owner) in [(&[][..], B), (&[B], A), (&[A, B], B)] {
+        let grant = Command::Grant { range, owner: Some(owner) };
+        assert_eq!(plan_grants(&cluster.table, leaving), [grant], "{leaving:?}");
+    }
+}
+
 // proves [AV-Q7]
 #[test]
 fn a_server_without_client_links_has_no_buckets_while_another_one_has_links() {

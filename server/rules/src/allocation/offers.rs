@@ -25,6 +25,9 @@ use std::net::Ipv4Addr;
 
 /// The time after which a proposal is either in the ledger or given up.
 const PROPOSAL_SECONDS: u32 = 3;
+/// An offer that has to be repeated after this time is probably not reaching its client. That is
+/// between the first and the second retransmission (RFC 2131 section 4.1).
+const IGNORED_SECONDS: u32 = 7;
 
 /// The duration and the number of offers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -84,6 +87,8 @@ pub struct Offers {
 struct Offer {
     client: ClientKey,
     until: Timestamp,
+    /// When it would have ended if it had not been repeated.
+    first_until: Timestamp,
     circuit: CircuitKey,
     /// The offer before this one on its circuit.
     older: Option<VpnAddress>,
@@ -187,14 +192,20 @@ impl Offers {
     }
 
     /// Returns the addresses of a range that are offered now, in ascending order. They must not be
-    /// moved to another member [AV-Q5].
+    /// moved to another member [AV-Q5]. Ignored offers are left out: the client's retries would
+    /// otherwise keep the address from a server whose replies arrive.
     pub fn offered_in(
         &self,
         range: VpnRange,
         now: Timestamp,
     ) -> impl Iterator<Item = VpnAddress> + '_ {
         let held = self.by_address.range(range.first_address()..=range.last_address());
-        held.filter(move |(_, offer)| offer.until > now).map(|(address, _)| *address)
+        let is_expected = move |offer: &Offer| {
+            offer.until < offer.first_until.plus_seconds(IGNORED_SECONDS)
+                || offer.accepted_until > Some(now)
+        };
+        held.filter(move |(_, offer)| offer.until > now && is_expected(offer))
+            .map(|(address, _)| *address)
     }
 
     /// Returns the same as [`Offers::offered_in`], for a range that this member disowns now. No
@@ -425,6 +436,7 @@ impl Offers {
         let offer = Offer {
             client: client.clone(),
             until,
+            first_until: until,
             circuit,
             older,
             newer: None,
@@ -503,6 +515,18 @@ mod tests {
         assert_eq!(offers.leaving_with(address(2), at(12)), None);
         assert!(!offers.is_offered(address(1), at(10)));
         assert_eq!(offers.offered_to(GLOBAL, &client(1), at(10)), None);
+    }
+
+    // proves [AV-Q5]
+    #[test]
+    fn an_offer_that_its_client_keeps_ignoring_does_not_keep_the_address_here() {
+        let mut offers = Offers::new(OfferLimits::default());
+        for (second, is_kept) in [(0, true), (4, true), (12, false)] {
+            offers.insert(address(1), &client(1), CircuitKey::NONE, at(second));
+            let kept = offers.offered_in(VpnRange::one(address(1)), at(second)).count();
+            assert_eq!(kept, usize::from(is_kept), "after {second} s");
+        }
+        assert!(offers.is_offered_to_another(address(1), &client(2), at(12)));
     }
 
     #[test]

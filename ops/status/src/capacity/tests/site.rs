@@ -92,7 +92,7 @@ impl Site {
         site.commit(vec![Command::Settle {
             indexes: vec![(ME, site.table.globals().applied_index)],
         }]);
-        site.commit(plan_grants(&site.table));
+        site.commit(plan_grants(&site.table, &[]));
         let hosts = (0..CLIENTS_MAX).map(known_host).collect();
         site.commit(vec![Command::ChangeHosts { change: Box::default(), hosts }]);
         site.index = NetworkIndex::new(&site.table.globals().settings);

@@ -20,7 +20,10 @@ fn a_new_length_waits_for_old_owners_and_old_leases() {
     assert_eq!(cluster.lease6("100:f00::/60", 2), refused(Refusal::Disowned), "B may be isolated");
     cluster.go_on(1, &[A, B]);
     assert!(is_bound(cluster.lease6("100:f00::/60", 2)));
-    assert_eq!((waiting_keys(&cluster.table, pool), plan_grants(&cluster.table)), (16, vec![]));
+    assert_eq!(
+        (waiting_keys(&cluster.table, pool), plan_grants(&cluster.table, &[])),
+        (16, vec![])
+    );
     cluster.done(A, Command::Grant { range: pool, owner: Some(A) });
     assert_eq!(cluster.lease6("100:f0::/60", 3), refused(Refusal::Disowned));
     assert_eq!(
