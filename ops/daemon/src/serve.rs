@@ -214,6 +214,7 @@ pub async fn serve(
     let names = server_dns::Executor::new(Arc::new(running.member.clone()));
     let member_of_names = running.clone();
     let authority_names = move || member_of_names.authority_names();
+    let announcer = tokio::spawn(member_events::run(running.clone()));
     let watchers = [
         // Listeners may read and write much. They must not delay messages between members.
         admin_runtime.spawn(keep_metrics(metrics)),
@@ -228,7 +229,6 @@ pub async fn serve(
         admin_runtime.spawn(console_records::follow(running.clone(), records)),
         admin_runtime.spawn(lease_log::run(running.clone(), config.log.leases, config.log.leases6)),
         tokio::spawn(watch_disk(config.data_dir.clone())),
-        tokio::spawn(member_events::run(running.clone())),
         tokio::spawn(running.member.clone().follow_drain_plans()),
         tokio::spawn(names.run()),
         tokio::spawn(certificates.warn(|| runtime::now().seconds() as i64)),
@@ -248,6 +248,8 @@ pub async fn serve(
         () = has_room_again(&running, &config.data_dir, started) => Ended::Again,
     };
     tracing::info!(target: targets::SERVE, event = events::STOPPING, %member);
+    // A late announcement of the start would hide the stop.
+    announcer.abort();
     forming.iter().for_each(JoinHandle::abort);
     running.member.on_bootstrap(None);
     // Only while this server runs can it be seen to miss a relay agent.
