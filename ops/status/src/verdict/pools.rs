@@ -34,12 +34,15 @@ fn shortages(evidence: &Evidence, is_ipv6: bool) -> Vec<&SupplyUse> {
     {
         return Vec::new();
     }
-    // An IPv4 pool of one address, as on a point-to-point link, is meant to be full. If a client is
-    // refused, that is the problem.
+    // A pool of one address is meant to be full, so it is a problem only if a client is refused.
+    let refuses = evidence.reports.findings().any(|(_, own)| {
+        let refused = if is_ipv6 { &own.unserved6 } else { &own.unserved };
+        !refused.is_empty()
+    });
     let is_short = |supply: &&SupplyUse| {
         supply.is_ipv6() == is_ipv6
             && supply.level() > Level::Normal
-            && (is_ipv6 || supply.counts.size > 1)
+            && (supply.counts.size > 1 || refuses)
     };
     let mut short = Vec::from_iter(evidence.supplies.iter().filter(is_short));
     short.sort_by_key(|supply| {

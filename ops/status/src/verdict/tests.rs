@@ -179,6 +179,12 @@ fn pools_of_one_address_do_not_count_toward_the_ten_named_pools() {
 }
 
 #[test]
+fn a_full_pool_of_one_address_is_named_once_a_client_is_refused() {
+    let evidence = with_supplies([supply(1, 0, 0)]).with(1, refused("no_address", &["a"]));
+    assert_eq!(said(&evidence)[1], "critical: 10.0.0.0/24 has no free addresses");
+}
+
+#[test]
 fn after_a_restore_the_one_problem_is_the_wait() {
     let wait = json!({
         "kind": "unseen_leases", "scope": "", "until": NOW + 9, "command": "c", "statement": "s",
