@@ -226,11 +226,16 @@ def test_charts_mark_a_failover_and_a_configuration_change(browser, own_cluster)
 
     until(is_marked, "the annotations")
     browser.script("document.querySelector('.chart [tabindex]').focus()")
-    readouts = ""
-    for _ in range(len(server.get("/v1/activity", range="15m")["points"])):
-        readouts += browser.text(".tooltip")
-        browser.keys(Keys.LEFT)
-    assert "dhcp-b: Unreachable" in readouts and f"Revision {revision} applied" in readouts
+
+    def is_read_out():
+        points = len(server.get("/v1/activity", range="15m")["points"])
+        readouts = ""
+        for key in [Keys.RIGHT] * points + [Keys.LEFT] * points:
+            browser.keys(key)
+            readouts += browser.text(".tooltip")
+        return "dhcp-b: Unreachable" in readouts and f"Revision {revision} applied" in readouts
+
+    until(is_read_out, "the annotations in the readout")
     browser.check("dashboard-annotations")
     browser.open("subnet?pool=homes")
     until(lambda: browser.texts(".chart .annotation.critical"), "the failover in the usage chart")

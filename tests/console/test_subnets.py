@@ -60,16 +60,16 @@ def test_ipv4_details_are_two_steps_away(admin, own_site):
 
 
 def test_figures_come_from_one_moment_and_are_not_repeated(admin, own_site):
-    own_site.post("/v1/subnets", {"prefix": "10.61.0.0/24", "pools": ["10.61.0.1-10.61.0.100"], "relays": ["127.24.0.61"]})
+    own_site.post("/v1/subnets", {"prefix": "10.71.0.0/24", "pools": ["10.71.0.1-10.71.0.100"], "relays": ["127.24.0.61"]})
     for clients, total in ((12, 12), (18, 30)):
         for _ in range(clients):
             own_site.client(relay="127.24.0.61").lease()
-        admin.open("subnet?prefix=10.61.0.0/24")
+        admin.open("subnet?prefix=10.71.0.0/24")
         figures = [admin.fact(name) for name in ("Used", "Active leases", "Available", "Held")]
         assert figures == [f"{total}%", str(total), str(100 - total), "0"]
         assert admin.texts(".map-legend li") == ["Leased", "Available", "Not in a pool"]
         assert admin.text(".pager [role=status]") == ("1–25" if total > 25 else "")
-    admin.fill("Filter leases", "10.61.0.")
+    admin.fill("Filter leases", "10.71.0.")
     admin.see("1–25 of 30")
 
 
