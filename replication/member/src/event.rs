@@ -79,7 +79,7 @@ pub enum Observation {
     Paired,
     /// A client message has arrived while this member answers none.
     Client,
-    /// With `true`, this member has lost all of its client links. With `false`, it has one again.
+    /// Whether this member cannot serve some clients that another server can.
     Deaf(bool),
     /// A client got no address of the pool that begins with this one, although another server has one.
     Starved(LeaseKey),

@@ -48,7 +48,7 @@ pub struct Report {
 }
 
 impl Report {
-    /// True if the sender has lost all of its client links.
+    /// True if other servers should answer the sender's clients.
     pub fn is_deaf(&self) -> bool {
         self.needs.as_ref().is_some_and(|needs| needs.is_deaf)
     }
