@@ -16,6 +16,8 @@ from lab import KNOWN_CLIENTS, PATIENCE, Failure
 from network import Kind
 
 SOLICIT, ADVERTISE, REQUEST6, REPLY = 1, 2, 3, 7
+# A server probes its firewall with this DHCPv6 message, or with a DHCPLEASEUNKNOWN.
+LEASEQUERY_REPLY = 15
 PORTS = {4: 67, 6: 547}
 # Clients retransmit every second, but report the time that a real client would have waited.
 RETRANSMIT_SECONDS = 1
@@ -79,7 +81,7 @@ def parse4(packet):
     """Returns the transaction ID, whether the reply is an offer, its lease, and the options that request that."""
     options = codec.options_of(packet)
     address = ip_address(packet[16:20]) if any(packet[16:20]) else None
-    request = tagged(50, packet[16:20]) + tagged(54, options[54])
+    request = tagged(50, packet[16:20]) + tagged(54, options.get(54, b""))
     return int.from_bytes(packet[4:8]), options[53][0] == codec.OFFER, address, request
 
 
@@ -140,6 +142,8 @@ class Clients:
             for relay in select.select(self.sockets.values(), [], [], 0.1)[0]:
                 with contextlib.suppress(BlockingIOError):
                     while packet := relay.recv(4096, socket.MSG_DONTWAIT):
+                        if packet[0] == LEASEQUERY_REPLY:
+                            continue
                         xid, *reply = (parse4 if relay.family == socket.AF_INET else parse6)(packet)
                         if xid in active:
                             active[xid].receive(*reply)

@@ -66,7 +66,7 @@ impl Routes {
         let mut relays = Vec::from_iter(known_relays(monitor, &health.relay_agents(now)));
         relays.sort_by_key(|(_, idle_seconds)| *idle_seconds);
         for (address, idle_seconds) in relays.into_iter().take(PROBED_RELAYS_MAX) {
-            if self.check.send_empty(address).is_err() {
+            if self.check.send_probe(address).is_err() {
                 health.note_refusal(address, Duration::from_secs(idle_seconds));
             }
         }
@@ -84,7 +84,7 @@ impl Routes {
             // Only a real datagram tests the firewall, so one is sent only after a refusal.
             let has_refusal = seen.get(&address).is_some_and(|relay: &SeenRelay| relay.has_refusal);
             let result = match has_refusal {
-                true => self.check.send_empty(address),
+                true => self.check.send_probe(address),
                 false => self.check.look_up(address),
             };
             if has_refusal && result.is_ok() {
@@ -101,7 +101,7 @@ impl Routes {
         let had_passed = |relay| earlier.iter().any(|earlier| earlier.unshared.contains(&relay));
         let (unshared, shared) = foreign.into_iter().partition(|relay| match had_passed(*relay) {
             true => self.check.look_up(*relay).is_ok(),
-            false => self.check.send_empty(*relay).is_ok(),
+            false => self.check.send_probe(*relay).is_ok(),
         });
         Failures { own, shared, unshared }
     }
