@@ -8,12 +8,16 @@ use tests::lab::relay;
 use tests::load::{AckTail, mac_of};
 use tests::member::{MemberProcess, Role};
 use tests::requestor::{Key, bulk_query};
+use tests::site::status;
 use tests::stream::{Connection, Framing};
 use tests::wait;
 
 use super::Soak;
 use crate::fault::Fault;
 use crate::{routers, stage};
+
+/// A status code of RFC 6926.
+const QUERY_TERMINATED: u8 = 2;
 
 /// Many fewer addresses than the stories have, so that released ones are needed again.
 const POOL: &str = "10.16.1.0-10.16.48.255";
@@ -139,7 +143,17 @@ impl Soak {
                 // A connection may lose its place to a new one.
                 let clients = self.stage.lab.clients();
                 let messages = wait::until("all leases", wait::TIMEOUT, || clients.run(read).ok())?;
-                ensure!(messages.len() > 48 * 256, "{} messages", messages.len());
+                // After a loss of data, a server lists only its leases, and says that it may lack some.
+                let last = messages.last().and_then(status);
+                let least = match last {
+                    Some((QUERY_TERMINATED, _)) => 1,
+                    _ => 48 * 256,
+                };
+                ensure!(
+                    messages.len() > least,
+                    "{} messages, ending with {last:?}",
+                    messages.len()
+                );
                 Ok(())
             }
         }
