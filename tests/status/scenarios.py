@@ -58,7 +58,7 @@ def equally_impaired(name):
 
 
 def restart_keeps_firewall_fault(type):
-    lab, clients, kinds = start("ss", types=(type,))
+    lab, clients, _ = start("ss", types=(type,))
     server, partner = lab.servers
     faults.apply(Fault("server drops replies", partner.number), lab)
     wait_for("the probe", lambda: "cannot send replies" in server.command("cluster", "can-stop")[1], 1)
