@@ -58,8 +58,12 @@ def equally_impaired(name):
 
 
 def restart_keeps_firewall_fault(type):
-    lab, clients, _ = start("ss", types=(type,))
+    lab, clients, kinds = start("ss", types=(type,))
     server, partner = lab.servers
+    # A server probes a DHCPv6 relay agent once it has noted it three times. Simultaneous clients may count once.
+    for _ in range(4):
+        clients.serve(kinds)
+        time.sleep(0.3)
     faults.apply(Fault("server drops replies", partner.number), lab)
     wait_for("the probe", lambda: "cannot send replies" in server.command("cluster", "can-stop")[1], 1)
     time.sleep(1)
