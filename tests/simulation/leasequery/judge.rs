@@ -105,15 +105,17 @@ impl World {
         let newest = own.map(|source| source.at).max();
         let since = newest.or(sources().map(|source| source.at).min()).unwrap_or(self.now);
         // A merge dates a lease after that of the client which the other side had at the address.
+        // A DHCPv6 record has the newest time of all leases of its client, so each of them counts.
         let follows_rival = |rival: &Transaction| {
             rival.client != report.client && (reported - rival.at).abs() <= TOLERANCE_MILLIS
         };
-        let excuse =
-            if self.oracle.falsely_asserted && truth.around(report.lease).any(follows_rival) {
-                Some(Excuse::FalsePartnerDown)
-            } else {
-                truth.was_clock_wrong(report.server, since).then_some(Excuse::AgeByWrongClock)
-            };
+        let shared = truth.grants(report.lease, report.client).map(|grant| grant.lease);
+        let mut rivals = shared.chain([report.lease]).flat_map(|lease| truth.around(lease));
+        let excuse = if self.oracle.falsely_asserted && rivals.any(follows_rival) {
+            Some(Excuse::FalsePartnerDown)
+        } else {
+            truth.was_clock_wrong(report.server, since).then_some(Excuse::AgeByWrongClock)
+        };
         let ages =
             Vec::from_iter(sources().take(3).map(|source| (self.now - source.at, source.proof)));
         let stored = self.describe_lease(report.server, report.lease);
