@@ -21,6 +21,7 @@ mod routers;
 mod traffic;
 
 use crate::client::{AdminClient, AdminTarget};
+use crate::terminal::plural::counted;
 use admin_ports::AdminPorts;
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use clients::{DemoClients, Round};
@@ -519,7 +520,7 @@ fn kill_leader(
     let gap = round.first_ack.unwrap_or(round.took);
     say!("            the first reply arrived after {:.2} s", gap.as_secs_f64());
     ensure_served(&round, plan.clients)?;
-    ensure!(round.moved == 0, "{} client(s) got a different address", round.moved);
+    ensure!(round.moved == 0, "{} got a different address", counted(round.moved, "client"));
     say!("            every client kept its address");
     Ok(())
 }

@@ -3,5 +3,6 @@
 pub(crate) mod confirmation;
 pub(crate) mod exit_code;
 pub(crate) mod output;
+pub(crate) mod plural;
 pub(crate) mod progress;
 pub(crate) mod secret_input;

@@ -3,6 +3,7 @@
 use super::{rejoin, report_joined};
 use crate::client::{AdminClient, AdminTarget, RequestRefused};
 use crate::terminal::exit_code::ExitCodeArgument;
+use crate::terminal::plural::counted;
 use crate::terminal::secret_input;
 use anyhow::{Context, Result, bail};
 use clap::Args;
@@ -168,10 +169,12 @@ pub(crate) fn join_once(target: &AdminTarget, peer: String, token: String) -> Re
         None => report_joined(&api, &joined.cluster),
         Some(handed) => println!(
             "The cluster continued operating without member {}. The member has now transferred {} \
-             lease(s) to the cluster, with {} conflict(s)\n\
+             to the cluster, with {}\n\
              (see `lease conflicts`). Now run `leasehold cluster rejoin --peer {peer}` with the \
              same token.",
-            joined.cluster.member, handed.records, handed.conflicts
+            joined.cluster.member,
+            counted(handed.records, "lease"),
+            counted(handed.conflicts, "conflict")
         ),
     }
     Ok(())

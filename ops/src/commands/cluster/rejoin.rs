@@ -6,6 +6,7 @@
 use super::report_joined;
 use crate::client::{AdminClient, AdminTarget};
 use crate::terminal::confirmation::explain;
+use crate::terminal::plural::counted;
 use crate::terminal::secret_input;
 use anyhow::{Context, Result, bail};
 use clap::Args;
@@ -102,10 +103,11 @@ pub(crate) fn enter(target: &AdminTarget, request: &Rejoin) -> Result<()> {
         }
         if let Some(HandedOver { records, conflicts }) = step.handed_over {
             println!(
-                "member {} transferred {records} lease change(s) to the cluster, with {conflicts} \
-                 conflict(s) (see `leasehold lease conflicts`)\n\
+                "member {} transferred {} to the cluster, with {} (see `leasehold lease conflicts`)\n\
                  the member's old data was moved to {}",
                 before.member,
+                counted(records, "lease change"),
+                counted(conflicts, "conflict"),
                 step.old_data.unwrap_or_default()
             );
         }

@@ -4,6 +4,7 @@ use super::named_member::{NamedMember, label, label_in};
 use super::{consequences_of_removing, next_member, partner_down};
 use crate::client::{AdminClient, AdminTarget, escape};
 use crate::terminal::confirmation::confirm;
+use crate::terminal::plural::counted;
 use anyhow::{Context, Result, bail};
 use clap::Args;
 use ops_api::cluster::{
@@ -108,8 +109,8 @@ pub(super) fn locked(member: &Member, wait_seconds: u64) -> String {
         0 => format!("{} has no free addresses.", label(member)),
         free => {
             format!(
-                "{free} free addresses allocated to {} cannot be assigned to clients until \
-                 {until}.",
+                "{} allocated to {} cannot be assigned to clients until {until}.",
+                counted(free, "free address"),
                 label(member)
             )
         }

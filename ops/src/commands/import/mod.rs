@@ -3,6 +3,7 @@
 mod files;
 mod includes;
 
+use crate::terminal::plural::counted;
 use crate::terminal::progress::CommandProgress;
 use anyhow::{Context, Result, bail, ensure};
 use clap::{Args, Subcommand};
@@ -109,8 +110,9 @@ pub(crate) fn run(command: Command) -> Result<()> {
     let (statements, leases) = (import.report.count(Weight::Missing), import.leases.outside());
     ensure!(
         !arguments.strict || statements + leases == 0,
-        "--strict: {statements} configuration statement(s) and {leases} lease(s) were left out; \
-         see review.txt"
+        "--strict: {} and {} were left out; see review.txt",
+        counted(statements, "configuration statement"),
+        counted(leases, "lease")
     );
     Ok(())
 }
@@ -134,25 +136,24 @@ fn write(import: &Import, folder: &Path) -> Result<()> {
     let review = folder.join("review.txt");
     write_new(&review, [import.report.to_string()])?;
 
-    println!("{}: {} hosts", hosts.display(), import.hosts.len());
-    println!("{}: {} active leases", leases.display(), import.leases.len());
+    println!("{}: {}", hosts.display(), counted(import.hosts.len(), "host"));
+    println!("{}: {}", leases.display(), counted(import.leases.len(), "active lease"));
     if import.has_ipv6 {
-        println!("{}: {} active IPv6 leases", leases6.display(), import.leases.lines6().len());
+        let count = counted(import.leases.lines6().len(), "active IPv6 lease");
+        println!("{}: {count}", leases6.display());
     }
     if import.leases.outside() > 0 {
-        let count = import.leases.outside();
+        let count = counted(import.leases.outside(), "more lease");
         let place = if import.has_ipv6 { "subnet or IPv6 pool" } else { "subnet" };
         println!(
-            "  {count} more lease(s) left out because the leased address is not in any {place} in \
-             network.toml"
+            "  {count} left out because the leased address is not in any {place} in network.toml"
         );
     }
     let count = |weight| import.report.count(weight);
     println!(
-        "{}: {} statement(s) not carried over, {} with different behavior in Leasehold, {} not \
-         needed",
+        "{}: {} not carried over, {} with different behavior in Leasehold, {} not needed",
         review.display(),
-        count(Weight::Missing),
+        counted(count(Weight::Missing), "statement"),
         count(Weight::Changed),
         count(Weight::Unneeded)
     );
@@ -160,8 +161,8 @@ fn write(import: &Import, folder: &Path) -> Result<()> {
     let name = network.display().to_string();
     match ops_config::network(&name, &import.network) {
         Ok(settings) => println!(
-            "{name}: valid: {} subnets",
-            settings.subnets.len() + settings.ipv6.subnets.len()
+            "{name}: valid: {}",
+            counted(settings.subnets.len() + settings.ipv6.subnets.len(), "subnet")
         ),
         Err(error) => {
             bail!(

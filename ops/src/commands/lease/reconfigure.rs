@@ -3,6 +3,7 @@
 use super::leased::Leased;
 use crate::client::{AdminClient, AdminTarget};
 use crate::commands::pages;
+use crate::terminal::plural::counted;
 use anyhow::{Error, Result, ensure};
 use clap::Args;
 use ops_api::leases6::{LEASES6_PATH, Lease6, RECONFIGURE6_PATH};
@@ -63,9 +64,9 @@ pub(super) fn run(Arguments { ip, subnet, vpn, target }: &Arguments) -> Result<(
         }
     }
     println!(
-        "Sending Reconfigure messages to {started} of {} clients. Any clients that are not \
+        "Sending Reconfigure messages to {started} of {}. Any clients that are not \
          notified will renew at their normal renewal time (T1).",
-        clients.len()
+        counted(clients.len(), "client")
     );
     failure.map_or(Ok(()), Err)
 }

@@ -7,6 +7,7 @@ mod arguments;
 pub(crate) use arguments::Arguments;
 
 use crate::terminal::output::{Listing, Row};
+use crate::terminal::plural::counted;
 use crate::terminal::progress::CommandProgress;
 use anyhow::{Context, Result};
 use ops_daemon::error::chain;
@@ -146,8 +147,8 @@ fn show<F: Family>(
         let hint =
             if arguments.show_all { "" } else { "; add --show-all to see every server's answer" };
         eprintln!(
-            "leasehold: the servers disagree about {disputed} address(es); showing the most \
-             recent answer{hint}"
+            "leasehold: the servers disagree about {}; showing the most recent answer{hint}",
+            counted(disputed, "address")
         );
     }
     Ok(verdict::<F>(&plan.queries, &collected.reports, collected.known.len()))
@@ -166,8 +167,9 @@ fn verdict<F: Family>(
         }
         if report.ignored_count > 0 {
             eprintln!(
-                "leasehold: {} sent {} record(s) that did not match the query and will be ignored",
-                report.server, report.ignored_count
+                "leasehold: {} sent {} that did not match the query and will be ignored",
+                report.server,
+                counted(report.ignored_count, "record")
             );
         }
         for (query, outcome) in queries.iter().zip(&report.outcomes) {

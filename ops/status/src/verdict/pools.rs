@@ -62,8 +62,8 @@ fn shortage(supply: &SupplyUse, evidence: &Evidence) -> Judged {
     }
     if *waiting > 0 {
         detail += &format!(
-            " {waiting} prefix(es) cannot be delegated until overlapping leases with a different \
-             prefix length expire."
+            " Prefixes that cannot be delegated until overlapping leases with a different prefix \
+             length expire: {waiting}."
         );
     }
     let advice = match kind {
