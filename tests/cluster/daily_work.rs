@@ -49,18 +49,18 @@ fn ask(cluster: &Cluster, line: &str) -> Result<(String, String)> {
 }
 
 #[test]
-fn a_listing_that_omits_ipv6_says_so_and_why_shows_both_families() -> Result<()> {
+fn tables_show_both_families_and_output_for_programs_notes_what_it_omits() -> Result<()> {
     let cluster = office()?;
     let (leases, _) = ask(&cluster, "lease list --family ipv6 --output json")?;
     let leases: serde_json::Value = serde_json::from_str(&leases)?;
     let mac = leases[0]["mac"].as_str().unwrap_or_default();
     for (line, note) in [
-        (format!("lease list --mac {mac}"), "2 IPv6 leases are not shown"),
-        (format!("lease history --mac {mac}"), "2 IPv6 leases are not shown"),
-        (format!("why --mac {mac} --output json"), "IPv6 exchanges are not shown"),
-        ("lease list --subnet office".to_owned(), "2 IPv6 leases are not shown"),
-        ("lease export".to_owned(), "2 IPv6 leases (active) were not exported"),
-        ("subnet list".to_owned(), "1 IPv6 subnets are not shown"),
+        (format!("lease list --mac {mac} --output json"), "Not shown: 2 IPv6 leases;"),
+        (format!("lease history --mac {mac} --output csv"), "Not shown: 2 IPv6 leases;"),
+        (format!("why --mac {mac} --output json"), "IPv6 exchanges;"),
+        ("lease list --subnet office --output csv".to_owned(), "Not shown: 2 IPv6 leases;"),
+        ("lease export".to_owned(), "Not exported: 2 active IPv6 leases;"),
+        ("subnet list --output json".to_owned(), "Not shown: 1 IPv6 subnet;"),
     ] {
         wait::success(|| {
             let (out, errors) = ask(&cluster, &line)?;
@@ -68,6 +68,18 @@ fn a_listing_that_omits_ipv6_says_so_and_why_shows_both_families() -> Result<()>
             Ok(())
         })?;
         assert_eq!(ask(&cluster, &format!("{line} --family ipv4"))?.1, "", "{line}");
+    }
+    for line in ["lease list", "lease list --subnet office", "subnet list"] {
+        let (out, errors) = ask(&cluster, line)?;
+        ensure!(out.contains("10.") && out.contains("2001:") && errors.is_empty(), "{out}{errors}");
+        ensure!(!ask(&cluster, &format!("{line} --family ipv4"))?.0.contains("2001:"), "{line}");
+    }
+    // A family without rows has no table, unless both have none.
+    for line in ["lease list", "lease history"] {
+        let (out, _) = ask(&cluster, &format!("{line} --mac {mac}"))?;
+        ensure!(out.starts_with("PREFIX") && out.lines().count() == 3, "{out}");
+        let (out, _) = ask(&cluster, &format!("{line} --mac 02:ff:ff:ff:ff:ff"))?;
+        ensure!(out.starts_with("IP ") && out.lines().count() == 1, "{out}");
     }
     let (why, _) = ask(&cluster, &format!("why --mac {mac}"))?;
     ensure!(why.contains("2001:db8:1:") && !why.contains("No message"), "{why}");

@@ -66,7 +66,7 @@ fn an_import_waits_for_every_server_and_names_the_absent_one() -> Result<()> {
         let imported = wait::until("import", wait::TIMEOUT, || {
             here.succeed(&["lease", "import", &file]).ok()
         })?;
-        ensure!(imported == "1 leases read, 1 imported, 0 left out\n", "{imported}");
+        ensure!(imported == "1 lease read, 1 imported, 0 left out\n", "{imported}");
     }
     Ok(())
 }

@@ -1,9 +1,10 @@
 //! `leasehold dns`: the names of clients in DNS, and pending updates.
 
-use super::family::{Family, FamilyArgument, note_ipv6};
+use super::family::{Family, FamilyArgument, Ipv6Items};
 use super::pages;
 use crate::client::{AdminClient, AdminTarget, escape};
 use crate::terminal::output::{Output, Row};
+use crate::terminal::plural::counted;
 use anyhow::Result;
 use clap::{Args, Subcommand};
 use ops_api::dns::{DNS_PATH, DNS_SYNC_PATH, DNS6_PATH, DNS6_SYNC_PATH, Name, Name6, NameSync};
@@ -40,8 +41,11 @@ pub(crate) fn run(command: Command) -> Result<()> {
         Command::Sync { family, target } => {
             let api = AdminClient::new(&target)?;
             sync(&api, family.choose(false, false)?)?;
-            if family.is_default() {
-                note_ipv6(&api, DNS6_PATH, "names were skipped; to update them, add --family all");
+            let ipv6 = Ipv6Items { api: &api, noun: "IPv6 name", path: DNS6_PATH, query: "" };
+            if family.is_default()
+                && let Some(count) = ipv6.count()
+            {
+                eprintln!("Not updated: {count}; add --family all");
             }
             Ok(())
         }
@@ -58,10 +62,10 @@ fn sync(api: &AdminClient, family: Family) -> Result<()> {
             next = done.next.map(|next| format!("?after={}", escape(&next)));
         }
     }
-    let flag = if family == Family::Ipv4 { "" } else { " --family all" };
     println!(
-        "DNS updates are queued for {count} addresses; `leasehold dns list --pending{flag}` shows \
-         the updates that are still pending"
+        "DNS updates are queued for {}; `leasehold dns list --pending` shows the updates that are \
+         still pending",
+        counted(count, "address")
     );
     Ok(())
 }
@@ -69,15 +73,13 @@ fn sync(api: &AdminClient, family: Family) -> Result<()> {
 fn list(arguments: &ListArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
     let query = format!("&waiting={}", arguments.pending);
-    arguments.family.choose(false, false)?.list(
-        arguments.output.output,
+    let ipv6 = Ipv6Items { api: &api, noun: "IPv6 name", path: DNS6_PATH, query: &query };
+    arguments.family.select(arguments.output.output, false, false, &ipv6)?.list(
         |listing| pages::for_each::<Name>(&api, DNS_PATH, &query, |page| listing.page(&page.items)),
         |listing| {
             pages::for_each::<Name6>(&api, DNS6_PATH, &query, |page| listing.page(&page.items))
         },
-    )?;
-    arguments.family.note_omitted(&api, "names", DNS6_PATH, &query);
-    Ok(())
+    )
 }
 
 /// Prints the names of one family, with the type of its address records.

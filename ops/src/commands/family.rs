@@ -3,6 +3,7 @@
 use super::pages::Page;
 use crate::client::AdminClient;
 use crate::terminal::output::{Listing, OutputFormat};
+use crate::terminal::plural::counted;
 use anyhow::{Result, bail};
 use clap::{Args, ValueEnum};
 use serde::de::IgnoredAny;
@@ -20,9 +21,10 @@ type Printed = Listing<BufWriter<StdoutLock<'static>>>;
 
 impl Family {
     /// Prints one listing with the rows of the chosen families.
-    pub(crate) fn list(
+    fn list(
         self,
         format: OutputFormat,
+        mut listing: Printed,
         ipv4: impl FnOnce(&mut Printed) -> Result<()>,
         ipv6: impl FnOnce(&mut Printed) -> Result<()>,
     ) -> Result<()> {
@@ -31,7 +33,6 @@ impl Family {
                 "IPv4 and IPv6 listings have different columns; for CSV, use --family ipv4 or ipv6"
             );
         }
-        let mut listing = Listing::new(BufWriter::new(io::stdout().lock()), format);
         if self != Family::Ipv6 {
             ipv4(&mut listing)?;
         }
@@ -43,23 +44,81 @@ impl Family {
     }
 }
 
+/// The IPv6 items that a command would list.
+pub(crate) struct Ipv6Items<'a> {
+    pub(crate) api: &'a AdminClient,
+    /// The name of one item, such as "IPv6 lease".
+    pub(crate) noun: &'a str,
+    pub(crate) path: &'a str,
+    pub(crate) query: &'a str,
+}
+
+impl Ipv6Items<'_> {
+    /// Returns a text such as "2 IPv6 leases", unless there are none.
+    pub(crate) fn count(&self) -> Option<String> {
+        // Release 0.1.0 has no IPv6, so an error counts as no items.
+        let page: Page<IgnoredAny> = self.api.get(&format!("{}?{}", self.path, self.query)).ok()?;
+        let bound = if page.next.is_some() { "at least " } else { "" };
+        (!page.items.is_empty()).then(|| format!("{bound}{}", counted(page.items.len(), self.noun)))
+    }
+}
+
+/// The families of one listing.
+pub(crate) struct Selection {
+    pub(crate) family: Family,
+    format: OutputFormat,
+    /// The count of the IPv6 items, if there are any and no argument has chosen a family.
+    unrequested_ipv6: Option<String>,
+}
+
+impl Selection {
+    /// Prints one listing with the rows of the selected families.
+    pub(crate) fn list(
+        &self,
+        ipv4: impl FnOnce(&mut Printed) -> Result<()>,
+        ipv6: impl FnOnce(&mut Printed) -> Result<()>,
+    ) -> Result<()> {
+        let mut listing = Listing::new(BufWriter::new(io::stdout().lock()), self.format);
+        if self.unrequested_ipv6.is_some() {
+            listing.omit_empty_tables();
+        }
+        self.family.list(self.format, listing, ipv4, ipv6)?;
+        self.note_omitted();
+        Ok(())
+    }
+
+    /// Says on standard error that the default family has hidden IPv6 items.
+    pub(crate) fn note_omitted(&self) {
+        if let (Some(count), Family::Ipv4) = (&self.unrequested_ipv6, self.family) {
+            eprintln!("Not shown: {count}; add --family ipv6 or --family all");
+        }
+    }
+}
+
 #[derive(Clone, Copy, Debug, Default, Args)]
 pub(crate) struct FamilyArgument {
-    /// The address family. The default is ipv6 if you specify an IPv6 address or a DUID, and ipv4
-    /// otherwise
+    /// The address family. The default is ipv6 if you specify an IPv6 address or a DUID. Otherwise,
+    /// tables show both families, and JSON, CSV, `lease watch` and `dns sync` use ipv4
     #[arg(long, value_enum)]
     family: Option<Family>,
 }
 
 impl FamilyArgument {
-    /// Says on standard error that the default family has hidden IPv6 items. `path` lists them, and
-    /// `query` selects them. The caller must not have arguments that exist only in IPv4.
-    pub(crate) fn note_omitted(self, api: &AdminClient, what: &str, path: &str, query: &str) {
-        if self.is_default() {
-            let rest =
-                format!("{what} are not shown; to see them, add --family ipv6 or --family all");
-            note_ipv6(api, &format!("{path}?{query}"), &rest);
-        }
+    /// Like [`FamilyArgument::choose`], but a table includes IPv6 by default. JSON and CSV do not,
+    /// because released programs expect only IPv4 there.
+    pub(crate) fn select(
+        self,
+        format: OutputFormat,
+        needs_ipv4: bool,
+        needs_ipv6: bool,
+        ipv6: &Ipv6Items<'_>,
+    ) -> Result<Selection> {
+        let chosen = self.choose(needs_ipv4, needs_ipv6)?;
+        let is_open = self.is_default() && !needs_ipv4 && !needs_ipv6;
+        let unrequested_ipv6 = is_open.then(|| ipv6.count()).flatten();
+        let has_both = unrequested_ipv6.is_some() && format == OutputFormat::Table;
+        let family = if has_both { Family::All } else { chosen };
+        Ok(Selection { family, format, unrequested_ipv6 })
     }
 
     /// True if the user has named no family.
@@ -84,16 +143,6 @@ impl FamilyArgument {
             (Some(family), false, _) => Ok(family),
             _ => Ok(Family::Ipv4),
         }
-    }
-}
-
-/// Prints "N IPv6 `rest`" on standard error if `path` lists any items.
-pub(crate) fn note_ipv6(api: &AdminClient, path: &str, rest: &str) {
-    // The note is optional, and release 0.1.0 has no IPv6.
-    let Ok(page) = api.get::<Page<IgnoredAny>>(path) else { return };
-    let more = if page.next.is_some() { " or more" } else { "" };
-    if let count @ 1.. = page.items.len() {
-        eprintln!("{count}{more} IPv6 {rest}");
     }
 }
 

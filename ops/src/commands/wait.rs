@@ -1,7 +1,7 @@
 //! `leasehold wait`: the times in which addresses are kept back.
 
 use super::cluster::backup::date;
-use super::family::FamilyArgument;
+use super::family::{FamilyArgument, Ipv6Items};
 use super::pages;
 use crate::client::{AdminClient, AdminTarget};
 use crate::terminal::output::{Output, Row};
@@ -28,13 +28,11 @@ pub(crate) struct ListArguments {
 
 pub(crate) fn run(Command::List(arguments): Command) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
-    arguments.family.choose(false, false)?.list(
-        arguments.output.output,
+    let ipv6 = Ipv6Items { api: &api, noun: "IPv6 entry", path: WAITS6_PATH, query: "" };
+    arguments.family.select(arguments.output.output, false, false, &ipv6)?.list(
         |out| pages::for_each::<Wait>(&api, WAITS_PATH, "", |page| out.page(&page.items)),
         |out| pages::for_each::<Wait>(&api, WAITS6_PATH, "", |page| out.page(&page.items)),
-    )?;
-    arguments.family.note_omitted(&api, "entries", WAITS6_PATH, "");
-    Ok(())
+    )
 }
 
 /// Returns a wait as a sentence, with its end and its command.

@@ -1,6 +1,6 @@
 //! `leasehold why`: the reasons why a client has no address, or an unexpected one.
 
-use super::family::{Family, FamilyArgument};
+use super::family::{Family, FamilyArgument, Ipv6Items};
 use super::lease::leased::first_address;
 use super::wait;
 use crate::client::{AdminClient, AdminTarget, escape};
@@ -63,15 +63,14 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     let ipv4 = || api.get::<Why>(&format!("{WHY_PATH}?{query}")).inspect(|it| warn(&it.servers));
     let ipv6 = || api.get::<Why6>(&format!("{WHY6_PATH}?{query}")).inspect(|it| warn(&it.servers));
     if arguments.output.output != OutputFormat::Table {
-        family.list(
-            arguments.output.output,
-            |listing| Ok(listing.page(&ipv4()?.items)?),
-            |listing| Ok(listing.page(&ipv6()?.items)?),
-        )?;
-        if !needs_ipv4 && !needs_ipv6 {
-            arguments.family.note_omitted(&api, "exchanges", WHY6_PATH, &query);
-        }
-        return Ok(());
+        let items = Ipv6Items { api: &api, noun: "IPv6 exchange", path: WHY6_PATH, query: &query };
+        return arguments
+            .family
+            .select(arguments.output.output, needs_ipv4, needs_ipv6, &items)?
+            .list(
+                |listing| Ok(listing.page(&ipv4()?.items)?),
+                |listing| Ok(listing.page(&ipv6()?.items)?),
+            );
     }
     let mut out = io::BufWriter::new(io::stdout().lock());
     let why = (family != Family::Ipv6).then(ipv4).transpose()?;

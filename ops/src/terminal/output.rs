@@ -49,17 +49,24 @@ pub(crate) struct Listing<W> {
     printed: usize,
     /// The width of each column of a table. `None` if the column is left out.
     widths: Vec<Option<usize>>,
+    omits_empty_tables: bool,
 }
 
 impl<W: Write> Listing<W> {
     pub(crate) fn new(out: W, format: OutputFormat) -> Listing<W> {
-        Listing { out, format, printed: 0, widths: Vec::new() }
+        Listing { out, format, printed: 0, widths: Vec::new(), omits_empty_tables: false }
+    }
+
+    /// Prints no heading for a table without rows.
+    pub(crate) fn omit_empty_tables(&mut self) {
+        self.omits_empty_tables = true;
     }
 
     /// Prints some rows. The first page determines the widths of a table. If a later page needs a
     /// rare column, the heading is printed again.
     pub(crate) fn page<R: Row>(&mut self, rows: &[R]) -> io::Result<()> {
         match self.format {
+            OutputFormat::Table if rows.is_empty() && self.omits_empty_tables => Ok(()),
             OutputFormat::Table => self.table_page(rows),
             OutputFormat::Csv => self.csv_page(rows),
             OutputFormat::Json => self.json_page(rows),

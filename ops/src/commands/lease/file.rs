@@ -1,9 +1,10 @@
 //! `leasehold lease import` and `export`: leases as a file.
 
 use crate::client::{AdminClient, AdminTarget, RequestRefused, escape};
-use crate::commands::family::note_ipv6;
+use crate::commands::family::Ipv6Items;
 use crate::commands::pages;
 use crate::commands::record_file::{FileFormat, InputFile, OutputFile, Rereadable, next_batch};
+use crate::terminal::plural::counted;
 use crate::terminal::progress::CommandProgress;
 use anyhow::{Context, Result, ensure};
 use clap::{Args, ValueEnum};
@@ -104,9 +105,9 @@ fn import_parts<T: Record + Send>(
     })?;
     left_out.iter().take(NAMED_LEN_MAX).for_each(|line| println!("{line}"));
     if left_out.len() > NAMED_LEN_MAX {
-        println!("and {} others", left_out.len() - NAMED_LEN_MAX);
+        println!("and {} more", left_out.len() - NAMED_LEN_MAX);
     }
-    println!("{read} leases read, {imported} imported, {} left out", left_out.len());
+    println!("{} read, {imported} imported, {} left out", counted(read, "lease"), left_out.len());
     ensure!(
         !arguments.input.strict || left_out.is_empty(),
         "--strict: some leases were left out of the import"
@@ -155,9 +156,11 @@ pub(crate) fn export(arguments: &ExportArguments) -> Result<()> {
     }?;
     if arguments.family.is_none() {
         for state in STATES {
-            let rest =
-                format!("leases ({state}) were not exported; export them with --family ipv6");
-            note_ipv6(&api, &format!("{LEASES6_PATH}?state={state}"), &rest);
+            let (noun, query) = (&format!("{state} IPv6 lease"), &format!("state={state}"));
+            if let Some(count) = (Ipv6Items { api: &api, noun, path: LEASES6_PATH, query }).count()
+            {
+                eprintln!("Not exported: {count}; export IPv6 leases with --family ipv6");
+            }
         }
     }
     Ok(())

@@ -3,7 +3,7 @@
 use super::leased::Leased;
 use super::moment::moment;
 use crate::client::{AdminClient, AdminTarget};
-use crate::commands::family::FamilyArgument;
+use crate::commands::family::{FamilyArgument, Ipv6Items};
 use crate::commands::pages;
 use crate::terminal::output::{Output, OutputFormat, Row};
 use anyhow::Result;
@@ -73,13 +73,14 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     ]);
     let needs_ipv4 = arguments.client_id.is_some() || arguments.ip.is_some_and(Leased::is_ipv4);
     let needs_ipv6 = arguments.duid.is_some() || arguments.ip.is_some_and(Leased::is_ipv6);
-    let family = arguments.family.choose(needs_ipv4, needs_ipv6)?;
+    let ipv6 = Ipv6Items { api: &api, noun: "IPv6 lease", path: HISTORY6_PATH, query: &query };
+    let families =
+        arguments.family.select(arguments.output.output, needs_ipv4, needs_ipv6, &ipv6)?;
     if let (Some(at), OutputFormat::Table) = (arguments.at, arguments.output.output) {
         eprintln!("Leases at {at}:");
     }
     let (extent, mut found6) = (Cell::new((0, None)), 0);
-    family.list(
-        arguments.output.output,
+    families.list(
         |out| {
             pages::for_each::<HeldLease>(&api, HISTORY_PATH, &query, |page| {
                 extent.set((page.complete_since, page.records_since));
@@ -94,9 +95,6 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
             })
         },
     )?;
-    if !needs_ipv4 && !needs_ipv6 {
-        arguments.family.note_omitted(&api, "leases", HISTORY6_PATH, &query);
-    }
     if let Some(address) = ip.and_then(|ip| ip.parse().ok()).filter(|_| found6 == 0) {
         note_if_outside_pools(&api, address);
     }

@@ -12,7 +12,7 @@ mod v6;
 mod watch;
 
 use super::cluster::legacy_output::lease_form;
-use super::family::FamilyArgument;
+use super::family::{FamilyArgument, Ipv6Items};
 use super::pages;
 use crate::client::{AdminClient, AdminTarget};
 use crate::terminal::output::{Listing, Output, Row};
@@ -126,13 +126,12 @@ pub(crate) fn run(command: Command) -> Result<()> {
         Command::Watch(arguments) => watch::run(&arguments),
         Command::Conflicts(arguments) => {
             let api = AdminClient::new(&arguments.target)?;
-            arguments.family.choose(false, false)?.list(
-                arguments.output.output,
+            let (noun, path) = ("IPv6 conflict", CONFLICTS6_PATH);
+            let ipv6 = Ipv6Items { api: &api, noun, path, query: "" };
+            arguments.family.select(arguments.output.output, false, false, &ipv6)?.list(
                 |out| Ok(out.page(&api.get::<Conflicts>(CONFLICTS_PATH)?.items)?),
                 |out| Ok(out.page(&api.get::<Conflicts6>(CONFLICTS6_PATH)?.items)?),
-            )?;
-            arguments.family.note_omitted(&api, "conflicts", CONFLICTS6_PATH, "");
-            Ok(())
+            )
         }
         Command::Import(arguments) => file::import(&arguments),
         Command::Export(arguments) => file::export(&arguments),
@@ -180,11 +179,10 @@ fn list(arguments: &ListArguments) -> Result<()> {
         || place6.is_none();
     let needs_ipv6 =
         arguments.duid.is_some() || arguments.ip.is_some_and(Leased::is_ipv6) || place.is_none();
-    let family = arguments.family.choose(needs_ipv4, needs_ipv6)?;
     let [query, query6] = [place, place6].map(|place| place.unwrap_or_default() + &common);
     let form = lease_form(&api, arguments.output.output)?;
-    family.list(
-        arguments.output.output,
+    let ipv6 = Ipv6Items { api: &api, noun: "IPv6 lease", path: LEASES6_PATH, query: &query6 };
+    arguments.family.select(arguments.output.output, needs_ipv4, needs_ipv6, &ipv6)?.list(
         |out| {
             pages::for_each::<Lease>(&api, LEASES_PATH, &query, |mut page| {
                 page.items.iter_mut().for_each(form);
@@ -192,11 +190,7 @@ fn list(arguments: &ListArguments) -> Result<()> {
             })
         },
         |out| pages::for_each::<Lease6>(&api, LEASES6_PATH, &query6, |page| out.page(&page.items)),
-    )?;
-    if !needs_ipv4 && !needs_ipv6 {
-        arguments.family.note_omitted(&api, "leases", LEASES6_PATH, &query6);
-    }
-    Ok(())
+    )
 }
 
 impl Row for Lease {

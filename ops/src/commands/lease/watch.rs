@@ -2,7 +2,7 @@
 
 use super::exec;
 use crate::client::{AdminClient, AdminTarget, escape};
-use crate::commands::family::{Family, FamilyArgument, note_ipv6};
+use crate::commands::family::{Family, FamilyArgument, Ipv6Items};
 use crate::terminal::output::{Listing, Output, OutputFormat, Row};
 use anyhow::Result;
 use clap::Args;
@@ -55,12 +55,12 @@ fn print_events(arguments: &Arguments) -> Result<()> {
     let mut listing = Listing::new(io::stdout(), arguments.output.output);
     let mut has_answered = false;
     let kinds = arguments.kind.clone().or(kinds_of(arguments.family.choose(false, false)?));
-    if arguments.kind.is_none() && arguments.family.is_default() {
-        note_ipv6(
-            &members[0],
-            SUBNETS6_PATH,
-            "subnets are not watched; to include them, add --family all",
-        );
+    let ipv6 = Ipv6Items { api: &members[0], noun: "IPv6 subnet", path: SUBNETS6_PATH, query: "" };
+    if arguments.kind.is_none()
+        && arguments.family.is_default()
+        && let Some(count) = ipv6.count()
+    {
+        eprintln!("Not watched: {count}; add --family all");
     }
     for (attempt, api) in (1..).zip(members.iter().cycle()) {
         match api.stream(&path(EVENTS_PATH, after.as_deref(), kinds.as_deref())) {

@@ -3,7 +3,7 @@
 use super::change::{ChangeArguments, parameter};
 use super::values::{ReplyArguments, one_family, set_list, set_number, set_text};
 use crate::client::{AdminClient, AdminTarget, fill};
-use crate::commands::family::{Family as Families, FamilyArgument};
+use crate::commands::family::{Family as Families, FamilyArgument, Ipv6Items};
 use crate::terminal::output::{Listing, Output, Row};
 use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
@@ -156,12 +156,15 @@ pub(crate) fn run(command: Command) -> Result<()> {
             Ok(())
         }
         Command::List(ListArguments { label, family, output, target }) => {
-            let paths: &[&str] = match family.choose(false, false)? {
+            let (api, query) = (AdminClient::new(&target)?, parameter("label", label.as_deref()));
+            let (noun, path) = ("IPv6 subnet", SUBNETS6_PATH);
+            let ipv6 = Ipv6Items { api: &api, noun, path, query: &query };
+            let selection = family.select(output.output, false, false, &ipv6)?;
+            let paths: &[&str] = match selection.family {
                 Families::Ipv4 => &[SUBNETS_PATH],
                 Families::Ipv6 => &[SUBNETS6_PATH],
                 Families::All => &[SUBNETS_PATH, SUBNETS6_PATH],
             };
-            let (api, query) = (AdminClient::new(&target)?, parameter("label", label.as_deref()));
             let mut subnets = Vec::new();
             for path in paths {
                 subnets.extend(api.get::<SubnetPage>(&format!("{path}?{query}"))?.items);
@@ -169,7 +172,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
             let mut listing = Listing::new(io::BufWriter::new(io::stdout().lock()), output.output);
             listing.page(&subnets)?;
             listing.finish()?;
-            family.note_omitted(&api, "subnets", SUBNETS6_PATH, &query);
+            selection.note_omitted();
             Ok(())
         }
         Command::Remove(RemoveArguments { subnet, change }) => {
