@@ -60,7 +60,7 @@ fn a_cluster_that_is_gone_comes_back_from_a_backup_and_gives_nothing_away() -> R
     refused(&without, &["--password-file", "--no-password"])?;
     let backup = [&backup[..], &["--password-file", &password]].concat();
     let said = cluster.members[1].succeed(&backup)?;
-    ensure!(said.contains("by member 2") && said.contains("encrypted"), "{said}");
+    ensure!(said.contains("taken by m2 at 20") && said.contains("encrypted"), "{said}");
     refused(&cluster.members[0].command(&backup)?, &["already exists"])?;
     let readable = format!("{file}.readable");
     cluster.members[0].succeed(&["cluster", "backup", &readable, "--no-password"])?;
@@ -93,7 +93,11 @@ fn a_cluster_that_is_gone_comes_back_from_a_backup_and_gives_nothing_away() -> R
     let done = restore(&new, &["--yes"])?;
     ensure!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
     let said = String::from_utf8_lossy(&done.stdout).into_owned();
-    ensure!(said.contains("is now 1000"), "{said}");
+    ensure!(
+        said.contains("restored 20 active leases and 0 reservations from the backup of 20"),
+        "{said}"
+    );
+    ensure!(said.contains("m3 is now the only member"), "{said}");
     refused(&restore(&new, &["--yes"])?, &["not empty"])?;
 
     cluster.members[2].start()?;
@@ -108,6 +112,8 @@ fn a_cluster_that_is_gone_comes_back_from_a_backup_and_gives_nothing_away() -> R
     ensure!(timeless(&after) == timeless(&before), "{after:?} is not {before:?}");
     let mut ends = after.leases.iter().zip(&before.leases);
     ensure!(ends.all(|(after, before)| after.expires >= before.expires), "{after:?}");
+    let (_, events) = cluster.members[2].get("/v1/events/batch")?;
+    ensure!(events.contains("\"epoch\":1000"), "{events}");
     let (_, body) = cluster.members[2].get("/v1/cluster")?;
     let status: serde_json::Value = serde_json::from_str(&body)?;
     ensure!(status["free_addresses"] == 0, "what was the others' is waited for: {body}");

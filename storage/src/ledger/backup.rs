@@ -8,7 +8,9 @@ use crate::format::encoding;
 use crate::ledger::snapshot::{SnapshotReader, SnapshotRecord, read_frame, write_frame};
 use crate::ledger::store::LedgerStore;
 use crate::{Journaled, SnapshotSummary, StorageError};
+use replication_ledger::{BindingState, MemberId};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::fmt;
 use std::fs::File;
 use std::io::{self, BufReader, Read, Write};
@@ -68,8 +70,14 @@ pub struct BackupSummary {
     pub origin: BackupOrigin,
     /// Log index of its state.
     pub index: u64,
-    /// Number of bindings, remembered identifiers and addresses with DNS names.
-    pub records: u64,
+    /// Name of the member that wrote the backup, if the backup lists that member.
+    pub member_name: Option<String>,
+    /// Names of the members that were removed and have no successor, in ascending order.
+    pub removed_names: BTreeSet<String>,
+    /// Number of active leases in both address families.
+    pub active_leases: u64,
+    /// Number of hosts, plus the reservations in the network configuration.
+    pub reservations: u64,
 }
 
 impl LedgerStore {
@@ -124,16 +132,28 @@ pub(crate) fn check(mut file: impl Read) -> Result<BackupSummary, StorageError> 
     let origin = read_origin(&mut file)?;
     let mut reader = SnapshotReader::read(file)?;
     let index = reader.index();
-    let mut records = 0;
+    let (mut globals, settings) = reader.globals_and_settings()?;
+    let names = |removed| {
+        let members = globals.members.values().filter(move |member| member.removed == removed);
+        BTreeSet::from_iter(members.map(|member| member.name.clone()))
+    };
+    let removed_names = &names(true) - &names(false);
+    let member_name = globals.members.remove(&MemberId(origin.member)).map(|member| member.name);
+    let configured = settings.reservations().count() + settings.ipv6.reservations().count();
+    let (mut active_leases, mut reservations) = (0, configured as u64);
     for record in &mut reader {
-        if !matches!(record?, SnapshotRecord::History(_)) {
-            records += 1;
+        match record? {
+            SnapshotRecord::Binding(binding) if binding.state == BindingState::Active => {
+                active_leases += 1;
+            }
+            SnapshotRecord::Host(_) => reservations += 1,
+            _ => {}
         }
     }
     if !reader.is_at_end() {
         return Err(DAMAGED);
     }
-    Ok(BackupSummary { origin, index, records })
+    Ok(BackupSummary { origin, index, member_name, removed_names, active_leases, reservations })
 }
 
 fn open(backup: &(impl BackupSource + ?Sized)) -> Result<BufReader<Box<dyn Read>>, StorageError> {
@@ -200,7 +220,11 @@ mod tests {
         let file = directories[0].path().join("backup");
         store.write_backup(&file, &origin(), &Journaled::default(), true).expect("written");
         let summary = check_backup(&file).expect("whole");
-        assert_eq!(summary, BackupSummary { origin: origin(), index: 4, records: 0 });
+        let (member_name, active_leases, reservations) = (None, 0, 0);
+        assert_eq!(
+            summary,
+            BackupSummary { origin: origin(), index: 4, member_name, active_leases, reservations }
+        );
         let other = LedgerStore::open(directories[1].path()).expect("opens");
         other.restore_backup(&file).expect("restored");
         assert_eq!(other.view().globals(), store.view().globals());

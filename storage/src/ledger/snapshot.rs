@@ -333,6 +333,11 @@ impl<R: Read> SnapshotReader<R> {
         self.header.index
     }
 
+    /// Decodes the frames that come before the records.
+    pub(crate) fn globals_and_settings(&self) -> Result<(Globals, Settings), StorageError> {
+        Ok((encoding::decode_globals(&self.globals)?, encoding::decode_settings(&self.settings)?))
+    }
+
     /// Returns true if the file ends after the last record.
     pub(crate) fn is_at_end(&mut self) -> bool {
         self.ended && matches!(self.file.read(&mut [0]), Ok(0))

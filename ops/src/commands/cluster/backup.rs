@@ -4,6 +4,7 @@ use super::backup_file::BackupFile;
 use super::migration;
 use super::resume::RISK;
 use crate::terminal::confirmation::{ask, confirm};
+use crate::terminal::plural::counted;
 use crate::terminal::secret_input;
 use anyhow::{Context, Result, bail};
 use clap::Args;
@@ -97,12 +98,19 @@ pub(super) fn reject_empty(summary: BackupSummary) -> Result<BackupSummary> {
 
 pub(super) fn describe(summary: &BackupSummary) -> String {
     let origin = &summary.origin;
-    let taken = date(origin.taken_at_seconds);
+    let member = summary.member_name.clone().unwrap_or_else(|| format!("member {}", origin.member));
     format!(
-        "cluster {:032x}, backup taken by member {} on {taken} at Raft log index {}, {} records, \
-         Leasehold version {}",
-        origin.cluster, origin.member, summary.index, summary.records, origin.program
+        "backup with {}, taken by {member} at {} (cluster {:032x}, Leasehold {})",
+        contents(summary),
+        date(origin.taken_at_seconds),
+        origin.cluster,
+        origin.program
     )
+}
+
+fn contents(summary: &BackupSummary) -> String {
+    let leases = counted(summary.active_leases, "active lease");
+    format!("{leases} and {}", counted(summary.reservations, "reservation"))
 }
 
 pub(crate) fn date(seconds: u64) -> String {
@@ -160,6 +168,9 @@ fn restore_backup(file: &Path, arguments: &RestoreArguments) -> Result<()> {
         check_backup(&backup).with_context(|| format!("{shown} cannot be used as a backup"))?;
     println!("{shown}: {}", describe(&summary));
     let summary = reject_empty(summary)?;
+    for name in &summary.removed_names {
+        eprintln!("note: {name} was removed from the cluster before this backup was taken");
+    }
     let writer = MemberId(summary.origin.member);
     let Some(mut config) = new_member(arguments, writer)? else { return Ok(()) };
     restore::check_target(&config)?;
@@ -177,11 +188,11 @@ fn restore_backup(file: &Path, arguments: &RestoreArguments) -> Result<()> {
     };
     let wait = wait_after(&restored)
         .unwrap_or_else(|| "the member is ready to serve all clients".to_owned());
-    let (id, epoch) = (config.id, restored.epoch);
+    let (name, taken) = (&config.name, date(summary.origin.taken_at_seconds));
     println!(
-        "member {id} is now the only member of the cluster; {wait}\n\
-         the cluster's recovery counter (epoch), which increases with every restore, is now \
-         {epoch}"
+        "restored {} from the backup of {taken}\n\
+         {name} is now the only member of the cluster; {wait}",
+        contents(&summary)
     );
     if arguments.resume {
         println!("{RISK}");
@@ -218,9 +229,9 @@ pub(super) fn renewals(arguments: &RestoreArguments) -> &'static str {
 }
 
 fn consequences(config: &MemberConfig, arguments: &RestoreArguments) -> String {
-    let (id, data_dir, leases) = (config.id, config.data_dir.display(), renewals(arguments));
+    let (name, data_dir, leases) = (&config.name, config.data_dir.display(), renewals(arguments));
     format!(
-        "The backup will be restored into {data_dir}, and member {id} will become the only member \
+        "The backup will be restored into {data_dir}, and {name} will become the only member \
          of the cluster.\n\
          All lease and configuration changes made since the backup will be LOST.\n\
          All other members will be removed from the cluster. If a removed member is restarted, it \

@@ -3,6 +3,7 @@
 use super::backup::{self, RestoreArguments};
 use super::legacy_output;
 use crate::terminal::confirmation::confirm;
+use crate::terminal::plural::counted;
 use anyhow::{Result, bail};
 use ops_config::MemberConfig;
 use ops_daemon::restore;
@@ -33,12 +34,7 @@ pub(super) fn make_member(mut migration: Migration, arguments: &RestoreArguments
         true => "no leases are missing, so the member can serve all clients immediately".to_owned(),
         false => "the member is ready to serve all clients".to_owned(),
     });
-    let (id, epoch) = (config.id, restored.epoch);
-    println!(
-        "member {id} is now the only member of the cluster; {wait}\n\
-         the cluster's recovery counter (epoch), which increases with every restore, is now \
-         {epoch}"
-    );
+    println!("{} is now the only member of the cluster; {wait}", config.name);
     println!("{}", legacy_output::IS_ON);
     println!(
         "keep the former members shut down permanently; otherwise, they will assign the same \
@@ -49,10 +45,10 @@ pub(super) fn make_member(mut migration: Migration, arguments: &RestoreArguments
 
 fn describe(migration: &Migration) -> String {
     let mut text = format!(
-        "found data from the pre-release version (data format 5): cluster {:032x} with {} active \
-         lease(s), last changed on {}",
+        "found data from the pre-release version (data format 5): cluster {:032x} with {}, \
+         last changed on {}",
         migration.cluster,
-        migration.leases_len(),
+        counted(migration.leases_len(), "active lease"),
         backup::date(migration.changed_at().seconds())
     );
     let MigrationSource::Directories { members, missing, journal_records, conflicts } =
@@ -62,13 +58,15 @@ fn describe(migration: &Migration) -> String {
     };
     let members = list(members);
     text += &format!(
-        "\nread the data directories of {members}; their journals contain {journal_records} \
-         changes that had not yet been merged into the lease database"
+        "\nread the data directories of {members}; their journals contain {} that had not yet \
+         been merged into the lease database",
+        counted(journal_records, "change")
     );
     if *conflicts > 0 {
         text += &format!(
-            "\nfound {conflicts} conflict(s), where one address is leased to two clients; see \
-             `leasehold lease conflicts`"
+            "\nfound {}, where one address is leased to two clients; see `leasehold lease \
+             conflicts`",
+            counted(conflicts, "conflict")
         );
     }
     if !missing.is_empty() {
@@ -93,9 +91,9 @@ fn consequences(
     arguments: &RestoreArguments,
 ) -> String {
     let beginning = format!(
-        "Member {} will become the only member of the cluster and will store its data in {}.\n\
+        "{} will become the only member of the cluster and will store its data in {}.\n\
          The former members will not be notified. Shut them all down, and never start them again.",
-        config.id,
+        config.name,
         config.data_dir.display()
     );
     let lost = match &migration.source {
