@@ -41,6 +41,24 @@ pub struct StopCheck {
     pub notes: Vec<String>,
 }
 
+impl StopCheck {
+    /// Returns the reason to refuse a drain without `--force`, if there is one.
+    pub fn drain_refusal(&self) -> Option<String> {
+        self.obstacles.iter().find_map(|Obstacle { kind, title, advice, .. }| {
+            let certainty = match kind {
+                ObstacleKind::Family | ObstacleKind::Relay | ObstacleKind::CannotServe => "would",
+                ObstacleKind::AtRisk | ObstacleKind::UnknownState => "might",
+                _ => return None,
+            };
+            Some(format!(
+                "clients {certainty} lose service if {} were drained. {title}. {advice} To drain \
+                 the server anyway, add --force",
+                self.name
+            ))
+        })
+    }
+}
+
 /// A reason why it is unsafe to stop a member.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Obstacle {

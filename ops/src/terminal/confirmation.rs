@@ -6,11 +6,26 @@ use std::io::{self, IsTerminal, Write};
 /// Prints the consequences of a harmless command. Asks for confirmation only on a terminal and
 /// without `--yes`.
 pub(crate) fn explain(yes: bool, consequences: &str) -> Result<()> {
-    if !yes && io::stdin().is_terminal() {
-        return confirm(yes, consequences);
+    explain_request(yes, consequences, || Ok(()))
+}
+
+/// Like [`explain`], and sends a request. If there is no question to ask, the consequences are
+/// printed only after the request has been accepted.
+pub(crate) fn explain_request<T>(
+    yes: bool,
+    consequences: &str,
+    request: impl FnOnce() -> Result<T>,
+) -> Result<T> {
+    if will_ask(yes) {
+        confirm(yes, consequences)?;
+        return request();
     }
-    eprintln!("{consequences}");
-    Ok(())
+    request().inspect(|_| eprintln!("{consequences}"))
+}
+
+/// True if [`explain`] asks for confirmation.
+pub(crate) fn will_ask(yes: bool) -> bool {
+    !yes && io::stdin().is_terminal()
 }
 
 /// Prints the consequences and asks for confirmation, unless `--yes` is given.

@@ -2,7 +2,7 @@
 
 use super::named_member::{NamedMember, label_in};
 use crate::client::{AdminClient, AdminTarget};
-use crate::terminal::confirmation::explain;
+use crate::terminal::confirmation::{explain_request, will_ask};
 use crate::terminal::progress::CommandProgress;
 use anyhow::{Context, Result, bail};
 use clap::Args;
@@ -77,6 +77,9 @@ pub(crate) fn drain(arguments: &DrainArguments) -> Result<()> {
     let cluster: Cluster = api.get(CLUSTER_PATH)?;
     let id = arguments.member.server_in(&cluster)?;
     let name = label_in(&cluster, id);
+    if will_ask(arguments.member.yes) {
+        refuse_early(&api, &cluster, id, arguments.force)?;
+    }
     super::redundancy::warn_of_unconfirmed_relays(&api, id);
     let until_restart = arguments.until_restart;
     let way_back = match until_restart {
@@ -90,15 +93,15 @@ pub(crate) fn drain(arguments: &DrainArguments) -> Result<()> {
         0 | 1 => "Warning: there is no failover while this server is drained",
         _ => "The other servers will still provide failover",
     };
-    explain(
+    let body = DrainRequest { member: Some(id), until_restart, force: arguments.force };
+    let cluster: Cluster = explain_request(
         arguments.member.yes,
         &format!(
             "{name} will hand over its clients and free addresses to the other servers. If it is \
              the leader, it will also step down.\n{afterwards}; {way_back}."
         ),
+        || api.post(DRAIN_PATH, &body),
     )?;
-    let body = DrainRequest { member: Some(id), until_restart, force: arguments.force };
-    let cluster: Cluster = api.post(DRAIN_PATH, &body)?;
     if arguments.wait == 0 {
         println!("{name} is being drained: {}", progress_of(&cluster, id)?);
         return Ok(());
@@ -108,20 +111,38 @@ pub(crate) fn drain(arguments: &DrainArguments) -> Result<()> {
     Ok(())
 }
 
+/// Fails if the cluster would refuse the drain, so that the operator is not asked to confirm it.
+fn refuse_early(api: &AdminClient, cluster: &Cluster, id: u64, force: bool) -> Result<()> {
+    let mut undrained = cluster
+        .members
+        .iter()
+        .filter(|member| member.role == MemberRole::Server && member.drain.is_none());
+    let Some(server) = undrained.clone().find(|server| server.id == id) else { return Ok(()) };
+    if undrained.all(|other| other.id == id) {
+        bail!("cannot drain {}: no other server can take over its clients", server.name);
+    }
+    if !server.contact {
+        bail!("cannot drain {}: the server is unreachable", server.name);
+    }
+    match super::redundancy::drain_refusal(api, id) {
+        Some(reason) if !force => bail!(reason),
+        _ => Ok(()),
+    }
+}
+
 pub(crate) fn undrain(arguments: &UndrainArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.member.target)?;
     let cluster: Cluster = api.get(CLUSTER_PATH)?;
     let id = arguments.member.server_in(&cluster)?;
     let name = label_in(&cluster, id);
-    explain(
+    let _: Cluster = explain_request(
         arguments.member.yes,
         &format!(
             "Once {name} has caught up with the cluster, it will become a voter again and take \
              back its share of the clients and free addresses."
         ),
+        || api.post(UNDRAIN_PATH, &TargetMember { member: Some(id) }),
     )?;
-    let body = TargetMember { member: Some(id) };
-    let _: Cluster = api.post(UNDRAIN_PATH, &body)?;
     println!(
         "{name} is back in service; clients and free addresses will be rebalanced automatically"
     );

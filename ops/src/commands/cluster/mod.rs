@@ -20,7 +20,7 @@ mod take_backup;
 mod witness_secret;
 
 use crate::client::{AdminClient, AdminTarget};
-use crate::terminal::confirmation::{confirm, explain};
+use crate::terminal::confirmation::{confirm, explain_request};
 use crate::terminal::output::{Listing, Output, OutputFormat, Row};
 use anyhow::Result;
 use backup::RestoreArguments;
@@ -181,15 +181,14 @@ pub(crate) fn run(command: Command) -> Result<()> {
                 Some(id) => format!("Member {id} will become"),
                 None => "A member chosen by the cluster will become".to_owned(),
             };
-            explain(
+            let answer: Transferred = explain_request(
                 arguments.yes,
                 &format!(
                     "{heir} the leader. DHCP replies may be delayed briefly, but no leases will \
                      be lost."
                 ),
+                || api.post(TRANSFER_PATH, &TargetMember { member: to }),
             )?;
-            let body = TargetMember { member: to };
-            let answer: Transferred = api.post(TRANSFER_PATH, &body)?;
             println!("member {} is now the leader", answer.leader);
         }
         Command::CanStop(arguments) => redundancy::can_stop(&arguments)?,

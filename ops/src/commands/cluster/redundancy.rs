@@ -85,6 +85,12 @@ pub(super) fn is_needed_for_quorum(api: &AdminClient, id: u64) -> bool {
     check_of(api, id).is_ok_and(|it| it.obstacles.iter().any(|it| it.kind == ObstacleKind::Quorum))
 }
 
+/// Returns the reason why a drain without `--force` would be refused.
+pub(super) fn drain_refusal(api: &AdminClient, id: u64) -> Option<String> {
+    // Earlier releases have no such check.
+    check_of(api, id).ok()?.drain_refusal().map(|reason| printable(&reason))
+}
+
 /// Warns of relay agents that are not known to reach another server.
 pub(super) fn warn_of_unconfirmed_relays(api: &AdminClient, id: u64) {
     // Earlier releases have no such check.
