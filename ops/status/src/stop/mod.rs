@@ -26,16 +26,22 @@ pub(crate) fn judge(evidence: &Evidence) -> Redundancy {
     let members: Vec<StopCheck> = cluster.members.iter().map(check).collect();
     let first = members.iter().find_map(|member| Some((&member.name, member.obstacles.first()?)));
     let servers = cluster.members.iter().filter(|it| it.role == MemberRole::Server).count();
-    let headline = match first {
+    // A member that is down is also the reason why the others cannot be stopped.
+    let down = cluster.members.iter().find(|member| !member.contact);
+    let headline = match (down, first) {
         _ if servers == 0 => "Not redundant: the cluster has no servers".to_owned(),
         _ if servers == 1 => "Not redundant: there is only one server".to_owned(),
-        Some((_, obstacle)) if obstacle.kind == ObstacleKind::NoReport => {
+        (Some(member), _) => {
+            let state = if member.stopped_at.is_some() { "shut down" } else { "not responding" };
+            format!("Not redundant: {} is {state}", member.name)
+        }
+        (None, Some((_, obstacle))) if obstacle.kind == ObstacleKind::NoReport => {
             format!("Not redundant: {}", obstacle.title)
         }
-        Some((name, obstacle)) => {
+        (None, Some((name, obstacle))) => {
             format!("Not redundant: {name} cannot be stopped safely. {}", obstacle.title)
         }
-        None => "Redundant: any one member can be stopped".to_owned(),
+        (None, None) => "Redundant: any one member can be stopped".to_owned(),
     };
     let (redundant, ipv4, ipv6) =
         (servers > 1 && first.is_none(), evidence.ledger.has_ipv4, evidence.ledger.has_ipv6);

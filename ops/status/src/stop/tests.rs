@@ -167,3 +167,15 @@ fn the_check_says_which_addresses_a_stop_holds_and_names_drain() {
     assert!(note.contains("19 of its 40 free") && note.ends_with("cluster drain 1`."), "{note}");
     assert!(result.redundant && result.members[2].notes.is_empty());
 }
+
+#[test]
+fn the_headline_names_the_member_that_is_down() {
+    for place in 0..3 {
+        let mut evidence = healthy("ssw");
+        let name = evidence.cluster.members[place].name.clone();
+        lose(&mut evidence.cluster.members[place]);
+        assert_eq!(judge(&evidence).headline, format!("Not redundant: {name} is not responding"));
+        evidence.cluster.members[place].stopped_at = Some(7);
+        assert_eq!(judge(&evidence).headline, format!("Not redundant: {name} is shut down"));
+    }
+}
