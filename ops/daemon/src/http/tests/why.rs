@@ -64,6 +64,9 @@ fn a_client_is_found_by_each_key_with_the_reason_for_its_silence() {
     check("ip=10.0.0.99", 0);
     // Only the first client got no address.
     check("unserved=true", 1);
+    check("unserved=true&ip=10.0.0.1", 1);
+    check("unserved=true&ip=10.0.0.2", 0);
+    check("ip=10.0.0.1", 0);
 }
 
 #[test]

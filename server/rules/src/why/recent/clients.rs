@@ -40,6 +40,8 @@ pub enum ClientSearch<F: Family = V4> {
     Address(F::Address, Option<HardwareAddress>),
     /// Clients whose newest message had one of these reasons.
     Reasons(&'static [&'static str]),
+    /// Like `Reasons`, but only clients with a recent message through this relay agent.
+    ReasonsBehind(F::Address, &'static [&'static str]),
 }
 
 /// A client and its newest exchanges.
@@ -170,6 +172,10 @@ impl<F: Family> RecentClients<F> {
             ClientSearch::Reasons(reasons) => {
                 let newest = slot.used().next();
                 newest.is_some_and(|kept| reasons.contains(&self.labels.text(kept.labels[2])))
+            }
+            ClientSearch::ReasonsBehind(relay, reasons) => {
+                self.is_wanted(slot, &ClientSearch::Reasons(reasons))
+                    && slot.used().any(|kept| kept.relay == *relay)
             }
         }
     }

@@ -63,7 +63,7 @@ struct WhyQuery {
     #[serde(alias = "address")]
     ip: Option<String>,
     /// If true, return all clients that did not receive an address in response to their most recent
-    /// message.
+    /// message. Add `ip` with a relay agent's address to return only the clients behind it.
     unserved: Option<bool>,
 }
 
@@ -228,7 +228,12 @@ fn search_by<F: Family>(
     )?;
     add("ip", &query.ip, by_ip)?;
     if query.unserved == Some(true) {
-        found.push(ClientSearch::Reasons(UNSERVED));
+        match &found[..] {
+            [ClientSearch::Address(relay, _)] => {
+                return Ok(ClientSearch::ReasonsBehind(*relay, UNSERVED));
+            }
+            _ => found.push(ClientSearch::Reasons(UNSERVED)),
+        }
     }
     match (found.pop(), found.is_empty()) {
         (Some(search), true) => Ok(search),

@@ -41,7 +41,7 @@ struct Why6Query {
     #[serde(alias = "address")]
     ip: Option<String>,
     /// If true, return all clients that were refused a lease in response to their most recent
-    /// message.
+    /// message. Add `ip` with a relay agent's address to return only the clients behind it.
     unserved: Option<bool>,
 }
 
