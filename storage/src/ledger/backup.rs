@@ -220,11 +220,15 @@ mod tests {
         let file = directories[0].path().join("backup");
         store.write_backup(&file, &origin(), &Journaled::default(), true).expect("written");
         let summary = check_backup(&file).expect("whole");
-        let (member_name, active_leases, reservations) = (None, 0, 0);
-        assert_eq!(
-            summary,
-            BackupSummary { origin: origin(), index: 4, member_name, active_leases, reservations }
-        );
+        let expected = BackupSummary {
+            origin: origin(),
+            index: 4,
+            member_name: None,
+            removed_names: BTreeSet::new(),
+            active_leases: 0,
+            reservations: 0,
+        };
+        assert_eq!(summary, expected);
         let other = LedgerStore::open(directories[1].path()).expect("opens");
         other.restore_backup(&file).expect("restored");
         assert_eq!(other.view().globals(), store.view().globals());
