@@ -35,6 +35,7 @@ pub mod partner_down;
 pub mod problem;
 pub mod redundancy;
 pub mod rejoin;
+pub mod reservations;
 pub mod search;
 pub mod sign_in;
 pub mod subnets;

@@ -49,6 +49,7 @@ mod network;
 mod network6;
 mod no_leak;
 mod openapi;
+mod reservations;
 mod search;
 mod sign_in;
 mod spellings;

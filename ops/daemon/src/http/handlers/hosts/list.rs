@@ -1,5 +1,7 @@
 //! `GET /v1/hosts`: lists hosts, also those with a text or of a kind.
 
+mod reservations;
+
 use crate::http::error::ApiError;
 use crate::http::openapi::Operation;
 use crate::http::request::Query;
@@ -83,6 +85,7 @@ pub(super) fn routes() -> Vec<Route> {
             .query::<HostQuery>()
             .returns::<HostPage>()
             .route(Read, list),
+        reservations::route(),
     ]
 }
 
@@ -90,8 +93,10 @@ async fn list(
     State(api): State<Api>,
     Query(query): Query<HostQuery>,
 ) -> Result<Json<HostPage>, ApiError> {
-    let key = key(&query)?;
-    let limit = query.limit.unwrap_or(PAGE_LEN).clamp(1, PAGE_LEN_MAX);
+    let HostQuery { mac, client_id, circuit_id, remote_id, subscriber_id, relay_id, duid, .. } =
+        &query;
+    let key = key([mac, client_id, circuit_id, remote_id, subscriber_id, relay_id, duid])?;
+    let limit = page_len(query.limit);
     let backend = api.backend.clone();
     let mut hosts = blocking(move || find(&backend, &query, key.as_ref(), limit + 1)).await;
     let next = (hosts.len() > limit).then(|| hosts[limit - 1].name.to_string());
@@ -102,18 +107,24 @@ async fn list(
     })))
 }
 
-/// Returns the key in the query, if it has one.
-fn key(query: &HostQuery) -> Result<Option<ReservationKey>, ApiError> {
+fn page_len(limit: Option<usize>) -> usize {
+    limit.unwrap_or(PAGE_LEN).clamp(1, PAGE_LEN_MAX)
+}
+
+/// Returns the key in a query, if it has one.
+fn key(
+    [mac, client_id, circuit_id, remote_id, subscriber_id, relay_id, duid]: [&Option<String>; 7],
+) -> Result<Option<ReservationKey>, ApiError> {
     let bad_request = |reason| ApiError::BadRequest { reason };
     let list = |text: &Option<String>| text.clone().into_iter().collect();
     let entry = HostEntry {
-        mac: list(&query.mac),
-        client_id: list(&query.client_id),
-        circuit_id: list(&query.circuit_id),
-        remote_id: list(&query.remote_id),
-        subscriber_id: list(&query.subscriber_id),
-        relay_id: list(&query.relay_id),
-        ipv6: Some(Some(Box::new(HostEntry6 { duid: list(&query.duid), ..HostEntry6::default() }))),
+        mac: list(mac),
+        client_id: list(client_id),
+        circuit_id: list(circuit_id),
+        remote_id: list(remote_id),
+        subscriber_id: list(subscriber_id),
+        relay_id: list(relay_id),
+        ipv6: Some(Some(Box::new(HostEntry6 { duid: list(duid), ..HostEntry6::default() }))),
         ..HostEntry::default()
     };
     let mut keys = ops_config::host_keys(&entry).map_err(bad_request)?;
