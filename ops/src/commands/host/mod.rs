@@ -2,20 +2,22 @@
 
 mod file;
 mod history;
+mod in_file;
+mod list;
 mod old_device;
 
 use super::lease::leased::Leased;
 use super::network::values::{set_list, set_options, set_text};
-use crate::client::{AdminClient, AdminTarget, escape, fill};
-use crate::terminal::output::{Listing, Output, Row};
+use crate::client::{AdminClient, AdminTarget, RequestRefused, escape, fill};
+use crate::terminal::output::Row;
 use anyhow::Result;
 use clap::{Args, Subcommand};
 use file::{ExportArguments, ImportArguments};
 use history::{HistoryArguments, RollbackArguments};
+use list::ListArguments;
 use ops_api::hosts::{HOST_PATH, HOSTS_PATH, HostOutcome, HostPage};
 use ops_config::HostEntry;
 use ops_config::value::is_ipv6;
-use std::io::{self, BufWriter};
 
 /// Hosts requested with one call.
 const PAGE_LEN: usize = 5000;
@@ -36,7 +38,7 @@ pub(crate) enum Command {
     },
     /// Show a host reservation as JSON
     Show(ShowArguments),
-    /// List host reservations
+    /// List the reservations in the host database and in network.toml
     List(ListArguments),
     /// Remove a host reservation. The client keeps the reserved address until its next renewal
     Remove {
@@ -168,19 +170,6 @@ pub(crate) struct KeyArguments {
     duid: Vec<String>,
 }
 
-#[derive(Debug, Args)]
-pub(crate) struct ListArguments {
-    #[command(flatten)]
-    keys: KeyArguments,
-    /// Show only host reservations with this label
-    #[arg(long)]
-    label: Option<String>,
-    #[command(flatten)]
-    output: Output,
-    #[command(flatten)]
-    target: AdminTarget,
-}
-
 pub(crate) fn run(command: Command) -> Result<()> {
     match command {
         Command::Add(arguments) => {
@@ -198,7 +187,8 @@ pub(crate) fn run(command: Command) -> Result<()> {
         Command::Set { arguments, now } => {
             let api = AdminClient::new(&arguments.target)?;
             let path = fill(HOST_PATH, &arguments.name);
-            let mut entry: HostEntry = api.get(&path)?;
+            let mut entry: HostEntry =
+                api.get(&path).map_err(|error| in_file::explain(&api, &arguments.name, error))?;
             let leases = old_device::leases(&api, &entry)?;
             arguments.change(&mut entry)?;
             let mut outcome: HostOutcome = api.put(&path, &entry)?;
@@ -221,7 +211,10 @@ pub(crate) fn run(command: Command) -> Result<()> {
             let api = AdminClient::new(&arguments.target)?;
             let revision = arguments.revision.map(|number| format!("?revision={number}"));
             let path = fill(HOST_PATH, &arguments.name) + &revision.unwrap_or_default();
-            let entry: HostEntry = api.get(&path)?;
+            let entry: HostEntry = api.get(&path).map_err(|error| match arguments.revision {
+                Some(_) => error,
+                None => in_file::explain(&api, &arguments.name, error),
+            })?;
             println!("{}", serde_json::to_string_pretty(&entry)?);
         }
         Command::Remove { arguments, now } => {
@@ -230,19 +223,14 @@ pub(crate) fn run(command: Command) -> Result<()> {
             // The removal says what a missing host means.
             let entry: HostEntry = api.get(&path).unwrap_or_default();
             let leases = old_device::leases(&api, &entry)?;
-            api.delete(&path)?;
+            let outcome = api.delete_for(&path);
+            let outcome =
+                outcome.map_err(|error| in_file::explain(&api, &arguments.name, error))?;
             println!("{}: removed", arguments.name);
+            warn_of(&outcome);
             old_device::settle(&api, &leases, now)?;
         }
-        Command::List(arguments) => {
-            let api = AdminClient::new(&arguments.target)?;
-            let out = BufWriter::new(io::stdout().lock());
-            let mut listing = Listing::new(out, arguments.output.output);
-            let label = arguments.label.map(|label| format!("&label={}", escape(&label)));
-            let query = arguments.keys.query() + &label.unwrap_or_default();
-            pages(&api, &query, |page| Ok(listing.page(&page.items)?))?;
-            listing.finish()?;
-        }
+        Command::List(arguments) => list::run(arguments)?,
         Command::History(arguments) => history::history(&arguments)?,
         Command::Rollback(arguments) => history::rollback(&arguments)?,
         Command::Import(arguments) => file::import(&arguments)?,
@@ -256,9 +244,17 @@ fn warn_of(outcome: &HostOutcome) {
     let occupied = ipv4.chain(outcome.occupied6.iter().map(|it| (&it.host, &it.detail)));
     let occupied = occupied.map(|(host, detail)| format!("{host}: {detail}"));
     for warning in occupied.chain(outcome.warnings.iter().cloned()) {
-        // The name of a host is the text of users.
-        eprintln!("warning: {}", warning.replace(char::is_control, "\u{fffd}"));
+        eprintln!("warning: {}", printable(&warning));
     }
+}
+
+/// Keeps the text of users from controlling the terminal.
+fn printable(text: &str) -> String {
+    text.replace(char::is_control, "\u{fffd}")
+}
+
+fn is_not_found(error: &anyhow::Error) -> bool {
+    error.downcast_ref().is_some_and(RequestRefused::is_not_found)
 }
 
 fn pages(
@@ -349,25 +345,13 @@ impl ChangeArguments {
     }
 }
 
+/// The released CSV columns. Tables are printed by [`list`].
 impl Row for HostEntry {
     const COLUMNS: &'static [&'static str] = &[
         "name",
         "vpn",
         "subnet",
         "mac",
-        "client_id",
-        "circuit_id",
-        "remote_id",
-        "address",
-        "hostname",
-        "file",
-        "classes",
-        "blocked",
-        "note",
-    ];
-    const RARE: &'static [&'static str] = &[
-        "vpn",
-        "subnet",
         "client_id",
         "circuit_id",
         "remote_id",
@@ -396,11 +380,5 @@ impl Row for HostEntry {
             if self.blocked { "yes" } else { "" }.to_owned(),
             or_empty(&self.note),
         ]
-    }
-
-    /// Scripts read the CSV form, so only the table has IPv6 in this column.
-    fn for_people(&self) -> impl IntoIterator<Item = (&'static str, String)> {
-        let ipv6 = self.ipv6()?;
-        Some(("address", [&self.address[..], &ipv6.address, &ipv6.prefix].concat().join(" ")))
     }
 }

@@ -11,8 +11,7 @@ use ops_config::HostEntry;
 /// Returns the records of a host's addresses.
 pub(super) fn leases(api: &AdminClient, host: &HostEntry) -> Result<Vec<Shown>> {
     let vpn = host.vpn.as_deref().unwrap_or_default();
-    let ipv6 = host.ipv6().into_iter().flat_map(|part| part.address.iter().chain(&part.prefix));
-    let addresses = host.address.iter().chain(ipv6).filter_map(|address| address.parse().ok());
+    let addresses = super::list::addresses(host).filter_map(|address| address.parse().ok());
     addresses.filter_map(|ip| release::find(api, ip, vpn).transpose()).collect()
 }
 
