@@ -33,6 +33,7 @@ const TYPING_PAUSE_MS = 250;
  * @property {boolean} [searchable] false if the API cannot filter by text
  * @property {Array<{name: string, label: string, choices: import("./form.js").Choices}>} [filters] the default choice has the value ""
  * @property {Column<Row>[] | ((filters: Record<string, string | undefined>) => Column<Row>[])} [exportColumns]
+ * @property {(filters: Record<string, string | undefined>) => {filters: Record<string, string | undefined>, note?: string}} [exportScope] narrows an export, and explains what is left out
  * @property {Page<Row>} [firstPage] saves a request if the caller has loaded it, unfiltered and unsorted
  * @property {boolean} [stacked]
  * @property {boolean} [isCountedElsewhere] hides the unfiltered total, which could contradict the screen's own count
@@ -136,10 +137,11 @@ export class List {
   /**
    * Loads the first rows that match the filter, whichever page is shown.
    * @param {number} limit
+   * @param {Record<string, string>} [filters] override those that the user has chosen
    */
-  firstMatches(limit) {
+  firstMatches(limit, filters) {
     const query = { ...this.#query, after: undefined, limit };
-    return this.#options.load(query, this.#filters, this.#view.signal);
+    return this.#options.load(query, { ...this.#filters, ...filters }, this.#view.signal);
   }
 
   /** Exports all rows that match the filter, in the order shown. */
@@ -150,7 +152,10 @@ export class List {
       columns,
       exportColumns = columns.filter(({ value }) => value),
     } = this.#options;
-    const [query, filters] = [this.#query, this.#filters];
+    const query = this.#query;
+    const { filters, note } = this.#options.exportScope?.(this.#filters) ?? {
+      filters: this.#filters,
+    };
     const layout = Array.isArray(exportColumns) ? exportColumns : exportColumns(filters);
     const parts = [new Blob([csvLine(layout.map(({ title }) => title))])];
     let exported = 0;
@@ -167,7 +172,8 @@ export class List {
       );
       exported += page.items.length;
       after = page.next ?? undefined;
-      toast(`Exported ${count(exported, "row")}${after ? " so far. Stay on this page." : "."}`);
+      const rows = count(exported, "row");
+      toast(after ? `Exported ${rows} so far. Stay on this page.` : [`Exported ${rows}. `, note]);
     } while (after);
     downloadCsv(label, parts);
   }

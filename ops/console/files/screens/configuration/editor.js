@@ -17,6 +17,7 @@ import { time } from "../../lib/time.js";
 import { authorOf } from "./changes.js";
 import { newDraft, storedDraft } from "./draft.js";
 import { Editing } from "./editing.js";
+import { locate } from "./locate.js";
 
 const ERRORS_SHOWN = 20;
 
@@ -161,16 +162,15 @@ function layout(editing) {
 }
 
 /**
- * Scrolls to the subnet or prefix pool that the URL names, once the editor is drawn.
+ * Scrolls to the subnet, prefix pool or reservation that the URL names, once the editor is drawn.
  * @param {View} view
  * @param {Editing} editing
  */
-function revealPrefix(view, editing) {
-  const prefix = view.params.get("prefix");
+function reveal({ params, signal }, { draft, editor }) {
+  const prefix = params.get("prefix");
   if (!prefix) return;
-  /** @param {string} line */
-  const declaresPrefix = (line) => /\bprefix\s*=\s*["']([^"']+)/.exec(line)?.[1] === prefix;
-  setTimeout(() => view.signal.aborted || goToFirst(editing, declaresPrefix));
+  const target = { prefix, vpn: params.get("vpn"), reserved: params.get("reserved") };
+  setTimeout(() => signal.aborted || editor.goToLine(locate(splitLines(draft.text), target)));
 }
 
 /** @param {View} view */
@@ -181,7 +181,7 @@ export function editorTab(view) {
     const editing =
       resource.data ??
       new Editing(view, storedDraft() ?? newDraft(active), () => resource.reload());
-    if (!resource.data) revealPrefix(view, editing);
+    if (!resource.data) reveal(view, editing);
     editing.observe(active);
     return editing;
   });

@@ -33,8 +33,8 @@ export const isOccupied = ({ lease, owner }) =>
 
 /** @param {AddressInfo} info */
 function reserveButton(info) {
-  const { address, vpn, lease, subnet, enclosing, owner, host } = info;
-  if (owner || lease?.reserved || !subnet) return null;
+  const { address, vpn, lease, subnet, enclosing, owner, ownerInFile, host } = info;
+  if (owner || ownerInFile || lease?.reserved || !subnet) return null;
   // Reserving a prefix also requires the label of its pool.
   if (!may("operate", enclosing?.labels)) return null;
   if (lease && isActive(lease))

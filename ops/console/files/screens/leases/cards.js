@@ -5,6 +5,7 @@ import { badge, lines, link, mono, muted, timestamp } from "../../components/tex
 import { href, subnetHref } from "../../lib/location.js";
 import { memberName } from "../../lib/status.js";
 import { dateTime, relativeTime } from "../../lib/time.js";
+import { editorHref } from "../reservations/sources.js";
 import { customizeButton, freeButton } from "./actions.js";
 import { searchLink } from "./columns.js";
 import { isActive } from "./model.js";
@@ -26,9 +27,14 @@ const moment = (at) => (at ? [timestamp(at, dateTime), muted(` · ${relativeTime
 /** @param {Api["HostEntry"] | undefined} host */
 const reservationLink = (host) => host && link(href("reservation", { name: host.name }), host.name);
 
+/** @param {Api["ListedReservation"] | undefined} reservation */
+const fileReservationLink = (reservation) =>
+  reservation &&
+  link(editorHref(reservation), `${reservation.host.hostname ?? "A client"} in network.toml`);
+
 /** @param {AddressInfo} info */
 export function leaseCard(info) {
-  const { lease, subnet, owner, vpn } = info;
+  const { lease, subnet, owner, ownerInFile, vpn } = info;
   const pool = lease?.prefix_pool;
   const subnetName =
     subnet && link(subnetHref(subnet), subnet.name && `${subnet.name} · `, mono(subnet.prefix));
@@ -36,10 +42,7 @@ export function leaseCard(info) {
     ["Subnet", subnetName ?? "Not in a configured subnet"],
     ["Prefix pool", pool && link(href("subnet", { pool }), pool)],
     ["VPN (VRF)", vpn],
-    [
-      "Reserved for",
-      reservationLink(owner) ?? (lease?.reserved && !lease.host && "A client in network.toml"),
-    ],
+    ["Reserved for", reservationLink(owner) ?? fileReservationLink(ownerInFile)],
     ["Lease start", isActive(lease) && moment(lease?.starts)],
     ["Preferred until", isActive(lease) && moment(lease?.preferred_until)],
     ["Expires", isActive(lease) && (moment(lease?.expires) ?? "Never")],

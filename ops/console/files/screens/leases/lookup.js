@@ -1,6 +1,6 @@
 // Loads the data of the lease page.
 
-import { contains } from "../../lib/addresses.js";
+import { contains, isIpv6 } from "../../lib/addresses.js";
 import { api } from "../../lib/api.js";
 import { toRecord } from "../history/records.js";
 import { addressesOf } from "../reservations/host.js";
@@ -12,6 +12,7 @@ import { identifies, isActive, isSameClient, leaseKey, lookUpLeases, toLease } f
 /** @typedef {Awaited<ReturnType<typeof loadAddress>>} AddressInfo */
 
 const NEIGHBOUR_LIMIT = 100;
+const CANDIDATE_LIMIT = 1000;
 
 /**
  * @param {Target} target
@@ -63,6 +64,22 @@ const reserves = (host, address) =>
   );
 
 /**
+ * The reservations in network.toml that may cover an address.
+ * @param {Target} target
+ * @param {AbortSignal} signal
+ */
+async function loadFileReservations({ address, vpn }, signal) {
+  const [ip] = address.split("/");
+  // Only a search finds the delegated prefix around an address.
+  const scope = isIpv6(ip) ? { search: ip } : { subnet: `${ip}/32` };
+  const { items } = await api.get("/v1/reservations", {
+    query: { ...scope, source: "file", vpn: vpn ?? "", limit: CANDIDATE_LIMIT },
+    signal,
+  });
+  return items;
+}
+
+/**
  * @param {Api["HostEntry"][]} hosts
  * @param {Lease} lease
  */
@@ -79,10 +96,11 @@ function reservationOfClient(hosts, lease) {
  */
 export async function loadAddress(target, signal) {
   const { vpn } = target;
-  const [lease, subscriber, enclosing] = await Promise.all([
+  const [lease, subscriber, enclosing, inFile] = await Promise.all([
     findLease(target, signal),
     api.get("/v1/subscribers", { query: { ip: target.address, vpn }, signal }),
     findSubnet({ contains: target.address.split("/")[0], vpn }, signal),
+    loadFileReservations(target, signal),
   ]);
   const address = lease?.address ?? target.address;
   // A delegated prefix is outside the subnet of its client.
@@ -100,6 +118,8 @@ export async function loadAddress(target, signal) {
     enclosing,
     /** The reservation of the address, which may be for another client. */
     owner: subscriber.hosts.find((host) => reserves(host, address)),
+    /** The same, if it is in network.toml. */
+    ownerInFile: inFile.find(({ host }) => reserves(host, address)),
     /** The reservation of the client, which may be for another address. */
     host: lease && reservationOfClient(subscriber.hosts, lease),
     otherLeases: [...subscriber.leases, ...subscriber.leases6]
@@ -112,8 +132,7 @@ export async function loadAddress(target, signal) {
 }
 
 /**
- * Only the search returns the vendor and reservations in network.toml. For IPv6, it scans a subnet
- * or a prefix pool.
+ * Only the search returns the vendor. For IPv6, it scans a subnet or a prefix pool.
  * @param {Lease} lease
  * @param {AbortSignal} signal
  */

@@ -12,7 +12,8 @@ import { deleteHosts, editHosts } from "./bulk.js";
 import { BATCH_SIZE } from "./host.js";
 import { loadPermissions } from "./requests.js";
 import { HostSelection } from "./selection.js";
-import { DETAILS, KINDS, NAME, reservationList } from "./table.js";
+import { isInFile } from "./sources.js";
+import { COLUMNS, KINDS, SOURCE_FILTER, ofHost, reservationList } from "./table.js";
 
 /** @import { Host } from "./host.js" */
 
@@ -56,31 +57,33 @@ function selectionBar(selection, selectAll) {
 export default function reservationsScreen(view) {
   const canChange = hasRole("operate");
   const permissions = view.load(loadPermissions);
-  /** @param {Host[]} hosts */
-  const permitted = (hosts = []) => hosts.filter((host) => permissions.data?.(host));
+  /** @param {Api["ListedReservation"][]} rows */
+  const permitted = (rows = []) =>
+    rows.filter((row) => !isInFile(row) && permissions.data?.(row.host)).map(({ host }) => host);
   /** @type {HostSelection} */
   const selection = new HostSelection(() => permitted(list.page.data?.items), view.redraw);
   const list = reservationList(view, {
-    columns: [...(canChange ? [selection.column] : []), NAME, ...DETAILS],
-    filters: [{ name: "kind", label: "Type", choices: [["", "All types"], ...KINDS] }],
+    columns: [...(canChange ? [ofHost(selection.column)] : []), ...COLUMNS],
+    filters: [
+      { name: "kind", label: "Type", choices: [["", "All types"], ...KINDS] },
+      SOURCE_FILTER,
+    ],
     seconds: POLL_SECONDS,
     empty,
   });
 
   async function selectAll() {
-    const { items, next } = await list.firstMatches(BATCH_SIZE);
+    const { items, next } = await list.firstMatches(BATCH_SIZE, { source: "database" });
     selection.replace(permitted(items));
     if (next)
       toast(`Only the first ${number(BATCH_SIZE)} reservations can be changed at once.`, "warning");
   }
 
   view.show(() => {
-    const hasBar = canChange && Boolean(list.page.data?.items.length);
+    const isFileOnly = view.params.get("source") === "file";
+    const hasBar = canChange && !isFileOnly && Boolean(list.page.data?.items.length);
     return [
-      pageHeader("Reservations", {
-        subtitle: "Reservations in network.toml are listed only on their subnet's page.",
-        actions: canChange && pageActions(),
-      }),
+      pageHeader("Reservations", { actions: canChange && pageActions() }),
       card({}, list.render(hasBar && selectionBar(selection, selectAll))),
     ];
   });

@@ -3,14 +3,16 @@
 import { List } from "../../components/list.js";
 import { emptyState } from "../../components/states.js";
 import { badge, lines, link, mono, muted, vpnTag } from "../../components/text.js";
-import { api } from "../../lib/api.js";
 import { leaseHref } from "../../lib/location.js";
 import { addressesOf, hostHref, nameOf, withIpv6 } from "./host.js";
 import { SETTINGS, settingText } from "./settings.js";
+import { SOURCES, editorHref, isInFile, loadReservations } from "./sources.js";
 
 /** @import { Host } from "./host.js" */
-/** @typedef {"name" | "key" | "address" | "boot_file" | "class" | "note"} Sort */
+/** @import { Reservation } from "./sources.js" */
+/** @typedef {"name" | "source" | "key" | "address" | "boot_file" | "class" | "note"} Sort */
 /** @typedef {import("../../components/table.js").Column<Host, Sort>} Column */
+/** @typedef {import("../../components/table.js").Column<Reservation, Sort>} ListColumn */
 
 export const KINDS = /** @type {const} */ ([
   ["address", "With a fixed address"],
@@ -92,23 +94,76 @@ export const EXPORT_COLUMNS = Object.entries(SETTINGS).map(([title, setting]) =>
 }));
 
 /**
+ * @param {Column} column
+ * @returns {ListColumn}
+ */
+export const ofHost = ({ value, cell, ...column }) => ({
+  ...column,
+  value: value && (({ host }) => value(host)),
+  cell: cell && (({ host }) => cell(host)),
+});
+
+const [IDENTIFIER, ...SETTING_COLUMNS] = DETAILS.map(ofHost);
+
+/** @type {ListColumn[]} */
+export const COLUMNS = [
+  {
+    ...ofHost(NAME),
+    // A reservation in network.toml has no name and no form.
+    cell: (row) => (isInFile(row) ? row.host.hostname : NAME.cell?.(row.host)),
+  },
+  {
+    ...IDENTIFIER,
+    cell: ({ host, match }) => (match ? [muted("Match "), mono(match)] : identifierCell(host)),
+  },
+  ...SETTING_COLUMNS,
+  {
+    title: "Source",
+    sort: "source",
+    cell: (row) => (isInFile(row) ? link(editorHref(row), "network.toml") : "Host database"),
+  },
+];
+
+/** @type {{name: string, label: string, choices: import("../../components/form.js").Choices}} */
+export const SOURCE_FILTER = {
+  name: "source",
+  label: "Source",
+  choices: [["", "All sources"], ...SOURCES],
+};
+
+/**
+ * An export can be imported again, which fails for the reservations that network.toml defines.
+ * @param {Record<string, string | undefined>} filters
+ */
+const exportScope = (filters) =>
+  filters.source
+    ? { filters }
+    : {
+        filters: { ...filters, source: "database" },
+        note: "To export the reservations in network.toml, select that source.",
+      };
+
+/**
  * @param {View} view
- * @param {{subnet?: string | null, vpn?: string | null, text?: string} & Partial<import("../../components/list.js").ListOptions<Host, Sort>>} options
+ * @param {{subnet?: string | null, vpn?: string | null, text?: string} & Partial<import("../../components/list.js").ListOptions<Reservation, Sort>>} options
  *   an empty `vpn` selects the global address space, and an absent one selects all
- * @returns {List<Host, Sort>}
+ * @returns {List<Reservation, Sort>}
  */
 export function reservationList(view, { subnet, vpn, text, ...options }) {
   return new List(view, {
     label: "Reservations",
     placeholder: "Name, MAC, DUID, address or note",
-    columns: [NAME, ...DETAILS],
-    exportColumns: EXPORT_COLUMNS,
-    rowKey: nameOf,
-    empty: () => emptyState("No reservations in the host database"),
-    load: (page, filters, signal) => {
+    columns: COLUMNS,
+    filters: [SOURCE_FILTER],
+    exportColumns: EXPORT_COLUMNS.map(ofHost),
+    exportScope,
+    rowKey: (row) => (isInFile(row) ? JSON.stringify(row) : nameOf(row.host)),
+    empty: () => emptyState("No reservations"),
+    load: ({ text: typed, ...page }, filters, signal) => {
       const kind = KINDS.find(([value]) => value === filters.kind)?.[0];
-      const query = { ...page, subnet, vpn, kind, text: [text, page.text].join(" ").trim() };
-      return api.get("/v1/search/hosts", { query, signal });
+      const source = SOURCES.find(([value]) => value === filters.source)?.[0];
+      const search = [text, typed].join(" ").trim();
+      return loadReservations({ ...page, subnet, vpn, kind, source, search }, signal);
     },
     ...options,
   });

@@ -4,6 +4,7 @@ import { PAGE_SIZE } from "../../components/list.js";
 import { api } from "../../lib/api.js";
 import { href, leaseHref, subnetHref } from "../../lib/location.js";
 import { identifies, isActive, isSameClient, lookUpLeases } from "../leases/model.js";
+import { loadReservations } from "../reservations/sources.js";
 import { addressOf, identifierKeys } from "./keys.js";
 
 /** @import { LeaseRow } from "../leases/model.js" */
@@ -14,7 +15,7 @@ import { addressOf, identifierKeys } from "./keys.js";
  * @property {LeaseRow[]} leases all exact matches, or else the first page of the scan
  * @property {Api["LeaseSummaryPage"]} [scan]
  * @property {Api["UtilizationPage"]} subnets
- * @property {Api["FoundHostPage"]} hosts
+ * @property {Awaited<ReturnType<typeof loadReservations>>} hosts
  */
 
 /** @typedef {{name: string, href: string}} Destination */
@@ -59,13 +60,11 @@ export function reservationScope(text, address) {
  */
 export async function findMatches(text, signal) {
   const address = addressOf(text);
+  const { subnet, text: search } = reservationScope(text, address);
   const [leases, subnets, hosts] = await Promise.all([
     findLeases(text, address, signal),
     api.get("/v1/utilization", { query: { text }, signal }),
-    api.get("/v1/search/hosts", {
-      query: { ...reservationScope(text, address), limit: PAGE_SIZE },
-      signal,
-    }),
+    loadReservations({ subnet, search, limit: PAGE_SIZE }, signal),
   ]);
   return { address, ...leases, subnets, hosts };
 }
@@ -78,7 +77,8 @@ const subnetDestination = (subnet) => ({ name: subnet.prefix, href: subnetHref(s
  * @param {Matches} matches
  */
 function addressDestination(address, { leases, scan, subnets, hosts }) {
-  const vpns = new Set([...leases, ...subnets.items, ...hosts.items].map(({ vpn }) => vpn ?? null));
+  const reserved = hosts.items.map(({ host }) => host);
+  const vpns = new Set([...leases, ...subnets.items, ...reserved].map(({ vpn }) => vpn ?? null));
   if (vpns.size > 1) return null;
   const page = { name: address, href: href("lease", { ip: address, vpn: [...vpns][0] }) };
   if (!scan) return page;
@@ -96,7 +96,7 @@ function clientDestination({ leases, scan, subnets, hosts }) {
   const isOneClient =
     ipv4.length < 2 && !scan?.next && leases.every((other) => isSameClient(lease, other));
   // An exact identifier takes precedence over reservations that merely contain the text.
-  const hasOtherHosts = scan && hosts.items.some((host) => !identifies(host, lease));
+  const hasOtherHosts = scan && hosts.items.some(({ host }) => !identifies(host, lease));
   if (!isOneClient || hasOtherHosts || subnets.total) return null;
   return { name: lease.address, href: leaseHref(lease.address, lease.vpn) };
 }

@@ -103,7 +103,7 @@ function cards(view, subnet) {
     settingsCard(view, subnet, settings),
     optionsCard(view, subnet, settings),
   ];
-  const drawClients = clientCards(view, subnet, settings);
+  const drawClients = clientCards(view, subnet);
   return () => [columns(overview.map((draw) => draw())), drawClients()];
 }
 

@@ -95,7 +95,7 @@ function content({ kind }, entry, { leaseTime, pool } = {}) {
  */
 export function settingsCard(view, subnet, settings) {
   const context = view.load((signal) => loadContext(subnet, signal));
-  const editor = href("configuration", { tab: "editor", prefix: subnet.prefix });
+  const editor = href("configuration", { tab: "editor", prefix: subnet.prefix, vpn: subnet.vpn });
   return () =>
     card(
       { title: "Settings", actions: may("admin") && link(editor, "Edit as TOML") },
