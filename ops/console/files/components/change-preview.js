@@ -95,7 +95,7 @@ function clientEffect({ effect, mayChangeRules }) {
 
 /** @param {Outcome} outcome */
 export function changePreview(outcome) {
-  const warnings = "warnings" in outcome ? [...outcome.warnings] : [];
+  const warnings = [...(outcome.warnings ?? [])];
   if (outcome.effect.vendor_options) warnings.push(outcome.effect.vendor_options);
   const wait = outcome.effect.prefixes_wait_seconds;
   if (wait)

@@ -3,7 +3,7 @@
 import { changePreview, leasesLost, lossStatement } from "../../components/change-preview.js";
 import { openDialog } from "../../components/dialog.js";
 import { link } from "../../components/text.js";
-import { toast } from "../../components/toast.js";
+import { toastWithWarnings } from "../../components/toast.js";
 import { dataChanged } from "../../lib/view.js";
 import { tabHref } from "./links.js";
 
@@ -16,12 +16,10 @@ export const etagOf = ({ tag }) => `"${tag}"`;
  */
 export const authorOf = ({ caller }) => caller.replace(/ at \S+$/, "");
 
-/** @param {{revision: number}} outcome */
-export function reportApplied({ revision }) {
-  toast([
-    `Revision ${revision} is active. `,
-    link(tabHref("revisions", { revision }), "View change"),
-  ]);
+/** @param {{revision: number, warnings?: string[]}} outcome */
+export function reportApplied({ revision, warnings }) {
+  const change = link(tabHref("revisions", { revision }), "View change");
+  toastWithWarnings([`Revision ${revision} is active. `, change], warnings);
   dataChanged();
 }
 

@@ -132,7 +132,7 @@ function save({ before, ...json }) {
       ? await api.put("/v1/classes/{name}", { ...request, path: { name: json.name } })
       : await api.post("/v1/classes", request);
     // A dry run does not evaluate classes against existing leases.
-    if (json.ignore)
+    if (json.ignore && query.dry_run)
       outcome.warnings.push(
         "Ignored clients are not counted above. They lose their addresses when their leases expire.",
       );

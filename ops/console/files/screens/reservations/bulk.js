@@ -5,7 +5,7 @@ import { openDialog } from "../../components/dialog.js";
 import { inputField, selectField, valueOf } from "../../components/form.js";
 import { notice, stack } from "../../components/layout.js";
 import { table } from "../../components/table.js";
-import { toast } from "../../components/toast.js";
+import { toast, toastWithWarnings } from "../../components/toast.js";
 import { api } from "../../lib/api.js";
 import { h, render } from "../../lib/dom.js";
 import { count, joinNames, number } from "../../lib/format.js";
@@ -50,15 +50,20 @@ function summarize(names) {
  * @param {string} verb
  * @param {Host[]} hosts as they were before the change
  * @param {Host["version"]} version after the change, so that undoing it cannot overwrite a later one
+ * @param {Api["HostOutcome"]} outcome
  */
-function reportWithUndo(verb, hosts, version) {
+function reportWithUndo(verb, hosts, version, { warnings }) {
   const amount = count(hosts.length, "reservation");
   async function undo() {
     const json = hosts.map((host) => ({ ...host, version }));
     const outcome = await api.post("/v1/hosts", { json, query: { replace: Boolean(version) } });
     reportChange(`Restored ${amount}.`, hosts, outcome);
   }
-  toast([`${verb} ${amount}. `, button("Undo", undo, { kind: "link" })], "info");
+  toastWithWarnings(
+    [`${verb} ${amount}. `, button("Undo", undo, { kind: "link" })],
+    warnings,
+    "info",
+  );
 }
 
 /**
@@ -93,12 +98,12 @@ async function saveAll(hosts, apply) {
   const affected = hosts.filter((host) => changedSettings(host, apply(host)).length > 0);
   if (affected.length === 0) return toast("Nothing to change.");
   // Reloading after a failure shows any concurrent change.
-  await api
+  const outcome = await api
     .post("/v1/hosts", { json: affected.map(apply), query: { replace: true } })
     .finally(dataChanged);
   // Reservations that change together get the same version.
   const saved = await loadHost(nameOf(affected[0])).catch(() => null);
-  reportWithUndo("Changed", affected, saved?.version);
+  reportWithUndo("Changed", affected, saved?.version, outcome);
 }
 
 /** @param {Host[]} hosts */
@@ -162,8 +167,10 @@ export function deleteHosts(hosts) {
     action: "Delete",
     danger: true,
     run: async () => {
-      await api.post("/v1/hosts", { json: hosts, query: { remove: true } }).finally(dataChanged);
-      reportWithUndo("Deleted", hosts, null);
+      const outcome = await api
+        .post("/v1/hosts", { json: hosts, query: { remove: true } })
+        .finally(dataChanged);
+      reportWithUndo("Deleted", hosts, null, outcome);
     },
   });
 }

@@ -1,7 +1,7 @@
 // Reports a change, with any reserved addresses that other clients may still be using.
 
 import { lines, link, mono } from "../../components/text.js";
-import { toast } from "../../components/toast.js";
+import { toastWithWarnings } from "../../components/toast.js";
 import { count } from "../../lib/format.js";
 import { leaseHref } from "../../lib/location.js";
 import { time } from "../../lib/time.js";
@@ -40,8 +40,7 @@ export function reportChange(message, hosts, outcome, freed = []) {
   const rest = occupied.length - warnings.length;
   const more = rest > 0 && `${count(rest, "more address is", "more addresses are")} also in use.`;
   const advice = "If a device is disconnected, open its address and free it.";
-  if (occupied.length === 0) toast(message);
-  else toast(lines([message, ...warnings, more, advice]), "warning");
-  if (outcome.warnings) toast(lines(outcome.warnings.slice(0, ADDRESSES_SHOWN)), "warning");
+  if (occupied.length === 0) toastWithWarnings(message, outcome.warnings);
+  else toastWithWarnings(lines([message, ...warnings, more, advice]), outcome.warnings, "warning");
   dataChanged();
 }

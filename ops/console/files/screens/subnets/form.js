@@ -5,8 +5,8 @@ import { ChangeCheck } from "../../components/change-check.js";
 import { fieldGrid, form, inputField, submitButton } from "../../components/form.js";
 import { card, pageHeader, row, stack } from "../../components/layout.js";
 import { OptionEditor } from "../../components/option-editor.js";
-import { lines, rich, tag, vpnTag } from "../../components/text.js";
-import { toast } from "../../components/toast.js";
+import { tag, vpnTag } from "../../components/text.js";
+import { toastWithWarnings } from "../../components/toast.js";
 import { byId, h } from "../../lib/dom.js";
 import { joinNames } from "../../lib/format.js";
 import { navigate, subnetHref } from "../../lib/location.js";
@@ -82,9 +82,8 @@ export class SubnetForm {
     const { target, isReady } = this.#draft;
     const outcome = isReady && (await this.#check.apply(this.#draft.toChange(), data));
     if (!outcome) return document.getElementById("review")?.scrollIntoView({ block: "nearest" });
-    const warnings = "warnings" in outcome ? outcome.warnings : [];
     const message = `Saved ${nameOf(target)} in revision ${outcome.revision}.`;
-    toast([message, lines(warnings.map(rich))], warnings.length ? "warning" : "good");
+    toastWithWarnings(message, outcome.warnings);
     dataChanged();
     if (!this.#view.signal.aborted) navigate(subnetHref(target));
   }

@@ -1,7 +1,7 @@
 import { changePreview, leasesLost, lossStatement } from "../../components/change-preview.js";
 import { openDialog } from "../../components/dialog.js";
 import { mono } from "../../components/text.js";
-import { toast } from "../../components/toast.js";
+import { toastWithWarnings } from "../../components/toast.js";
 import { h } from "../../lib/dom.js";
 import { href, navigate } from "../../lib/location.js";
 import { KINDS, nameOf } from "./kinds.js";
@@ -24,9 +24,10 @@ export async function removeSubnet(subnet) {
     action: "Remove",
     danger: true,
     acknowledge: lossStatement(outcome),
-    run: () => removeEntry(subnet, { version, max_leases_ended: leasesLost(outcome.effect) }),
+    run: async () => {
+      const query = { version, max_leases_ended: leasesLost(outcome.effect) };
+      toastWithWarnings(`Removed ${nameOf(subnet)}.`, (await removeEntry(subnet, query)).warnings);
+    },
   });
-  if (!isRemoved) return;
-  toast(`Removed ${nameOf(subnet)}.`);
-  navigate(href("subnets"));
+  if (isRemoved) navigate(href("subnets"));
 }
