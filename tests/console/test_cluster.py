@@ -198,6 +198,7 @@ def test_conflicts_after_a_split_brain(browser, own_cluster):
     browser.check("cluster-conflicts")
     browser.open("events")
     browser.see(*(f"{address} was assigned to two clients" for address in rows))
+    assert "Partner-down" in browser.column("Events", "Event")
     browser.check("events-partner-down")
 
 

@@ -2,6 +2,7 @@
 
 import pytest
 from harness import HOSTILE, ApiError, until
+from harness.sites import running_member
 
 SPANS = """
 const { buildLanes } = await load("screens/events/lanes.js");
@@ -75,6 +76,19 @@ def test_lanes_reconstruct_outages(console):
     assert spans(event(299, "partner_down"), restart) == "0 unknown, 300 up"
     assert spans(first=DOWN) == "0 up, 950 unreachable"
     assert spans(first={**UP, "mode": "isolated"}, second=DOWN) == "0 up, 950 no_quorum"
+
+
+def test_restore_is_not_shown_as_a_partner_down(empty, browser):
+    empty.create_cluster()
+    backup = empty.folder / "backup"
+    empty.cli("cluster", "backup", backup, "--no-password")
+    empty.kill()
+    with running_member(2, "dhcp-b", backup=backup) as restored:
+        browser.sign_in(restored)
+        browser.open("events")
+        browser.see("Restored from a backup")
+        assert "Partner-down" not in browser.column("Events", "Event")
+        browser.reset()
 
 
 def test_configuration_change_links_to_its_revision(browser, cluster):

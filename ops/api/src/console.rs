@@ -157,4 +157,8 @@ pub struct ClusterEvent {
     /// For `host_changed` and `host_removed` events, the number of host reservations affected. The
     /// `host` field contains the name of the first affected reservation.
     pub hosts: u64,
+    /// True for a `partner_down` event that was caused by `leasehold cluster restore`; otherwise
+    /// omitted.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub restored: bool,
 }

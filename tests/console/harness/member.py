@@ -47,6 +47,11 @@ class Member:
             lines.append(f'dhcp6.listen = ["[::1]:{self.dhcp6[1]}"]')
         return "\n".join([*lines, self.extra_settings])
 
+    def _write_settings(self):
+        settings = self.folder / "member.toml"
+        settings.write_text(self._settings())
+        return settings
+
     @property
     def is_running(self):
         return self._process is not None and self._process.poll() is None
@@ -57,10 +62,14 @@ class Member:
 
     def start(self):
         if not self.is_running:
-            settings = self.folder / "member.toml"
-            settings.write_text(self._settings())
+            settings = self._write_settings()
             self._process = spawn([os.environ["LEASEHOLD_BIN"], "serve", "--config", settings], self.log)
         until(self._responds, f"{self.name} to start", ignoring=(OSError, ApiError))
+
+    def restore(self, backup):
+        """Fills the empty data directory before the first start."""
+        words = ["cluster", "restore", backup, "--config", self._write_settings(), "--yes"]
+        subprocess.run([os.environ["LEASEHOLD_BIN"], *words], timeout=TIMEOUT, check=True)
 
     def kill(self):
         if self.is_running:

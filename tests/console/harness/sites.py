@@ -91,10 +91,12 @@ class Cluster:
 
 
 @contextmanager
-def running_member(member_id=1, name="dhcp-a", role="server"):
+def running_member(member_id=1, name="dhcp-a", role="server", backup=None):
     with scratch_folder() as folder:
         member = Member(folder, member_id, name, role)
         try:
+            if backup:
+                member.restore(backup)
             member.start()
             yield member
         finally:

@@ -5,7 +5,7 @@
 
 use ops_api::console::ClusterEvent;
 use ops_api::events::EventEntry;
-use replication_ledger::{Event, Holding, MemberId};
+use replication_ledger::{Event, EventId, Holding, MemberId};
 use std::collections::VecDeque;
 
 /// The number of events about members that are kept, and also that of all other events. Separate
@@ -58,6 +58,7 @@ impl RecentEvents {
             last.hosts += 1;
             return;
         }
+        let restored = self.0.back().is_some_and(|last| is_restore(&last.event, &event));
         let is_alike =
             |known: &ClusterEvent| is_about_members(&known.event) == is_about_members(&event);
         if self.0.iter().filter(|known| is_alike(known)).count() >= LEN_MAX
@@ -73,6 +74,7 @@ impl RecentEvents {
             merged: 0,
             conflicts: 0,
             hosts,
+            restored,
         });
     }
 
@@ -111,6 +113,15 @@ impl RecentEvents {
     pub(crate) fn newest_first(&self) -> Vec<ClusterEvent> {
         self.0.iter().rev().cloned().collect()
     }
+}
+
+/// A restore is stored as a partner-down whose survivor was enrolled by the previous log entry. In
+/// a real partner-down, the new membership always lies between the two.
+fn is_restore(previous: &EventEntry, event: &EventEntry) -> bool {
+    let index = |event: &EventEntry| event.id.parse::<EventId>().ok().map(|id| id.index);
+    (&*previous.kind, &*event.kind) == ("member_joined", "partner_down")
+        && previous.member == event.member
+        && index(previous).is_some_and(|joined| index(event) == Some(joined + 1))
 }
 
 /// A gap counts, because it may hide such events.
@@ -159,6 +170,20 @@ mod tests {
             host_name: Octets::default(),
             ipv6: None,
             member: MemberId(member),
+        }
+    }
+
+    #[test]
+    fn a_restore_is_distinguished_from_a_partner_down() {
+        for (survivor, index, restored) in [(4, 18, true), (4, 19, false), (1, 18, false)] {
+            let mut recent = RecentEvents::default();
+            for (kind, member, index) in
+                [("member_joined", 4, 17), ("partner_down", survivor, index)]
+            {
+                let (id, kind) = (format!("1000-{index}-0"), kind.to_owned());
+                recent.add(EventEntry { id, kind, member: Some(member), ..EventEntry::default() });
+            }
+            assert_eq!(recent.newest_first()[0].restored, restored, "{survivor} at {index}");
         }
     }
 

@@ -5,7 +5,7 @@
 /** @type {Array<Pick<Annotation, "name" | "tone"> & {kinds: string[]}>} */
 const CATEGORIES = [
   { name: "Failover", tone: "critical", kinds: ["member_lost", "partner_down"] },
-  { name: "Recovery", tone: "good", kinds: ["member_back", "quorum_restored"] },
+  { name: "Recovery", tone: "good", kinds: ["member_back", "quorum_restored", "restored"] },
   {
     name: "Maintenance",
     tone: "warning",
@@ -26,7 +26,8 @@ function textOf({ kind, revision, member_name, title }) {
  */
 export const annotationsOf = (entries = []) =>
   entries.toReversed().flatMap((entry) => {
-    const category = CATEGORIES.find(({ kinds }) => kinds.includes(entry.kind));
+    const kind = entry.restored ? "restored" : entry.kind;
+    const category = CATEGORIES.find(({ kinds }) => kinds.includes(kind));
     if (!category) return [];
     return { at: entry.at, name: category.name, tone: category.tone, text: textOf(entry) };
   });

@@ -86,6 +86,7 @@ const conflict = (address, vpn) => ({
  */
 export function describe(event, messages) {
   const { kind, lease, lease6, revision, seconds } = event;
+  if (event.restored) return { tone: "info", title: "Restored", details: "Restored from a backup" };
   if (kind === "member_lost")
     return { tone: "critical", title: "Unreachable", details: lossDetails(event) };
   if (kind === "quorum_restored")
