@@ -206,7 +206,7 @@ fn the_old_member_toml_needs_a_new_id_and_a_new_directory() -> Result<()> {
     let both = ["old", "2/data"];
     says(restore(&store, &member, &both, &["--yes"])?, 1, &["ID 1 has already been used"])?;
     edit("id = 1\n", "id = 3\n")?;
-    says(restore(&store, &member, &both, &["--yes"])?, 0, &["member 3 is now"])?;
+    says(restore(&store, &member, &both, &["--yes"])?, 0, &["member-3 is now"])?;
     member.start()?;
     store.serve_all_clients(&[member])
 }

@@ -85,7 +85,8 @@ fn commands_decline_the_old_keys() -> Result<()> {
         Ok(headers)
     });
     let mut command = std::process::Command::new(tests::member::binary()?);
-    let output = command.args(["lease", "list", "--admin", &admin]).output()?;
+    // The listener answers one request, so the command must ask for one family.
+    let output = command.args(["lease", "list", "--family", "ipv4", "--admin", &admin]).output()?;
     ensure!(output.status.success(), "{output:?}");
     let headers = member.join().expect("the thread does not panic")?;
     ensure!(headers.iter().any(|line| line == "prefer: return=minimal"), "{headers:?}");
