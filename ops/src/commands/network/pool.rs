@@ -1,7 +1,7 @@
 //! `leasehold pool`: the pools of a subnet, one by one.
 
 use super::change::ChangeArguments;
-use super::subnet::SubnetArguments;
+use super::subnet::{SubnetArguments, is_accepted, note_if_without_pool};
 use super::values::{ReplyArguments, set_list};
 use crate::client::{AdminClient, AdminTarget, escape};
 use crate::terminal::output::{Listing, Output, Row};
@@ -112,7 +112,16 @@ pub(crate) fn run(command: Command) -> Result<()> {
             Ok(listing.finish()?)
         }
         Command::Remove(RemoveArguments { pool, change }) => {
-            change.make(&pool.subnet.subnet, |api, query| api.delete_for(&pool.url(query)))
+            let made =
+                change.make(&pool.subnet.subnet, |api, query| api.delete_for(&pool.url(query)));
+            // The note is optional, so it must not fail the command.
+            let subnet = || AdminClient::new(&change.target)?.get(&pool.subnet.own_url("?"));
+            if is_accepted(&made)
+                && let Ok(entry) = subnet()
+            {
+                note_if_without_pool(&entry);
+            }
+            made
         }
     }
 }

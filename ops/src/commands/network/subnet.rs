@@ -4,6 +4,7 @@ use super::change::{ChangeArguments, parameter};
 use super::values::{ReplyArguments, one_family, set_list, set_number, set_text};
 use crate::client::{AdminClient, AdminTarget, fill};
 use crate::commands::family::{Family as Families, FamilyArgument, Ipv6Items};
+use crate::terminal::exit_code::Changed;
 use crate::terminal::output::{Listing, Output, Row};
 use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
@@ -141,14 +142,25 @@ pub(crate) fn run(command: Command) -> Result<()> {
             let path = family.pick(SUBNETS_PATH, SUBNETS6_PATH);
             let mut entry = SubnetEntry { prefix, vpn, ..SubnetEntry::default() };
             values.change(family, &mut entry)?;
-            change.make(&entry.prefix, |api, query| api.post(&format!("{path}{query}"), &entry))
+            let made = change
+                .make(&entry.prefix, |api, query| api.post(&format!("{path}{query}"), &entry));
+            if is_accepted(&made) {
+                note_if_without_pool(&entry);
+            }
+            made
         }
         Command::Set(SetArguments { subnet, prefix, values, change }) => {
             let api = AdminClient::new(&change.target)?;
             let mut entry: SubnetEntry = api.get(&subnet.own_url("?"))?;
+            let had_pool = has_pool(&entry);
             entry.prefix = prefix.unwrap_or(entry.prefix);
             values.change(subnet.family(), &mut entry)?;
-            change.make(&entry.prefix, |api, query| api.put(&subnet.own_url(query), &entry))
+            let made =
+                change.make(&entry.prefix, |api, query| api.put(&subnet.own_url(query), &entry));
+            if had_pool && is_accepted(&made) {
+                note_if_without_pool(&entry);
+            }
+            made
         }
         Command::Show(ShowArguments { subnet, target }) => {
             let entry: SubnetEntry = AdminClient::new(&target)?.get(&subnet.own_url("?"))?;
@@ -181,12 +193,34 @@ pub(crate) fn run(command: Command) -> Result<()> {
     }
 }
 
+/// True if a change has succeeded. With `--exit-code`, that is reported as an error.
+pub(super) fn is_accepted(made: &Result<()>) -> bool {
+    made.as_ref().err().is_none_or(|error| error.is::<Changed>())
+}
+
+fn has_pool(entry: &SubnetEntry) -> bool {
+    !(entry.pools.is_empty() && entry.pool.is_empty() && entry.prefix_pools.is_empty())
+}
+
+/// Points out a subnet that ignores unknown clients, which `status` does not report as a problem.
+pub(super) fn note_if_without_pool(entry: &SubnetEntry) {
+    // The clients of a shared network can use the pools of its other subnets.
+    if !has_pool(entry) && entry.network.is_none() {
+        let vpn = entry.vpn.as_ref().map(|vpn| format!(" --vpn {vpn}")).unwrap_or_default();
+        eprintln!(
+            "note: {0} has no pool, so only clients with a reservation will get an address. To \
+             serve other clients, run `leasehold pool add {0} RANGE{vpn}`",
+            entry.prefix
+        );
+    }
+}
+
 impl SubnetArguments {
     pub(super) fn family(&self) -> Family {
         self.family.or_else(|| Family::of(&self.subnet)).unwrap_or_default()
     }
 
-    fn own_url(&self, query: &str) -> String {
+    pub(super) fn own_url(&self, query: &str) -> String {
         self.url(self.family().pick(SUBNET_PATH, SUBNET6_PATH), query)
     }
 
