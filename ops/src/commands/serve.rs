@@ -1,5 +1,6 @@
 //! `leasehold serve`: one member.
 
+use crate::client::CONFIG;
 use anyhow::{Context, Result};
 use clap::Args;
 use ops_config::LogFormat;
@@ -9,7 +10,7 @@ use ops_daemon::process::{events, logging, panics, service_manager, targets};
 use ops_daemon::serve::{self, Ended};
 use signal_hook::consts::{SIGINT, SIGTERM};
 use std::os::unix::process::CommandExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -19,9 +20,9 @@ use tokio::signal::unix::{SignalKind, signal};
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
     /// Path to member.toml. Environment variables of the form `LEASEHOLD_<SECTION>__<KEY>` override
-    /// the settings in the file. The file is optional if the environment provides all required
-    /// settings
-    #[arg(long, value_name = "FILE", required = ConfigSource::new(None).is_empty())]
+    /// the settings in the file. Default: /etc/leasehold/member.toml, unless the environment provides
+    /// all required settings
+    #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
     /// Stop when standard input is closed, so that members do not outlive their parent process
     #[arg(long, hide = true)]
@@ -51,7 +52,8 @@ pub(crate) fn run(arguments: Arguments) -> ! {
 }
 
 fn serve_member(arguments: Arguments) -> Result<()> {
-    let source = ConfigSource::new(arguments.config.as_deref());
+    let source =
+        ConfigSource::new(arguments.config.as_deref().or_else(|| default_file(Path::new(CONFIG))));
     let config = source.read()?;
     let audit = logging::install(&config.log)?;
     panics::install();
@@ -102,6 +104,19 @@ fn serve_member(arguments: Arguments) -> Result<()> {
     }
 }
 
+/// Returns the file to read without `--config`, if any.
+fn default_file(file: &Path) -> Option<&Path> {
+    let environment = ConfigSource::new(None);
+    let suffices = (!environment.is_empty()).then(|| environment.read().is_ok());
+    needs_file(suffices, file.exists()).then_some(file)
+}
+
+/// `environment_suffices` is `None` if the environment has no settings. A member that it configures
+/// completely must not pick up settings from a file that happens to exist.
+fn needs_file(environment_suffices: Option<bool>, file_exists: bool) -> bool {
+    environment_suffices.is_none_or(|suffices| !suffices && file_exists)
+}
+
 /// Returns a runtime with one thread. Messages between members go through several tasks, and waking
 /// another thread for each would cost more than running them one after the other.
 fn runtime(name: &str) -> Result<Runtime> {
@@ -128,4 +143,18 @@ async fn stdin_closed() {
         let _ = closed.send(());
     });
     let _ = received.await;
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_default_file_is_read_unless_the_environment_replaces_it() {
+        let cases = |suffices| [true, false].map(|file_exists| needs_file(suffices, file_exists));
+        assert_eq!(cases(None), [true, true]);
+        assert_eq!(cases(Some(true)), [false, false]);
+        // Without a file, the error must name the settings that the environment lacks.
+        assert_eq!(cases(Some(false)), [true, false]);
+    }
 }

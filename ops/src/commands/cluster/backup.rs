@@ -32,7 +32,7 @@ pub(crate) struct RestoreArguments {
     #[arg(long, value_name = "FILE")]
     pub(crate) password_file: Option<PathBuf>,
     /// Path to the new member's member.toml. The member's data directory must be empty
-    #[arg(long, value_name = "FILE", required_unless_present = "check")]
+    #[arg(long, value_name = "FILE", default_value = crate::client::CONFIG)]
     pub(crate) config: Option<PathBuf>,
     /// The new member's ID, which must not have been used in the cluster before. Default: the ID in
     /// member.toml, or an automatically chosen ID if the file does not set one
