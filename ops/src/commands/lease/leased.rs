@@ -25,6 +25,11 @@ impl Leased {
         !self.is_ipv4()
     }
 
+    /// True if the text looks like a name, and not like a mistyped address.
+    pub(super) fn is_name(text: &str) -> bool {
+        !text.contains(':') && text.contains(char::is_alphabetic)
+    }
+
     /// Returns the path of its lease in the API.
     pub(super) fn path(self, vpn: &str) -> String {
         self.fill(if self.is_ipv4() { LEASE_PATH } else { LEASE6_PATH }, vpn)
@@ -48,6 +53,12 @@ impl FromStr for Leased {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Leased, String> {
+        if Leased::is_name(text) {
+            return Err(format!(
+                "`{text}` is not an IP address; to find a client's addresses, run `leasehold lease \
+                 show {text}`"
+            ));
+        }
         match text.contains(':') {
             true => parse_lease(text).map(Leased::V6),
             false => value::address(text).map(Leased::V4),

@@ -1,5 +1,6 @@
 //! `leasehold lease`: lists, shows and releases leases.
 
+pub(crate) mod by_name;
 mod exec;
 pub(crate) mod file;
 mod history;
@@ -7,6 +8,7 @@ pub(crate) mod leased;
 mod moment;
 mod reconfigure;
 pub(crate) mod release;
+mod show;
 mod subnet_filter;
 mod v6;
 mod watch;
@@ -15,7 +17,7 @@ use super::cluster::legacy_output::lease_form;
 use super::family::{FamilyArgument, Ipv6Items};
 use super::pages;
 use crate::client::{AdminClient, AdminTarget};
-use crate::terminal::output::{Listing, Output, Row};
+use crate::terminal::output::{Output, Row};
 use anyhow::Result;
 use clap::{Args, Subcommand};
 use leased::Leased;
@@ -23,14 +25,13 @@ use ops_api::conflicts::{CONFLICTS_PATH, Conflict, Conflicts};
 use ops_api::leases::{LEASES_PATH, Lease};
 use ops_api::leases6::{CONFLICTS6_PATH, Conflicts6, LEASES6_PATH, Lease6};
 use ops_config::value::display_duration;
-use std::io;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     /// List the leases that match all of the specified filters
     List(Box<ListArguments>),
-    /// Show one lease
-    Show(OneArguments),
+    /// Show one lease, or the leases of one client
+    Show(show::Arguments),
     /// Show which clients have leased an address, or which addresses a client has leased
     History(Box<history::Arguments>),
     /// Stream lease, host reservation, member and configuration events, or run a program for each
@@ -96,19 +97,6 @@ pub(crate) struct ListArguments {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct OneArguments {
-    /// A leased address, a delegated prefix, or any address within a delegated prefix
-    ip: Leased,
-    /// The VPN (VRF) that the address belongs to. Default: the global address space (no VPN)
-    #[arg(long, value_name = "NAME", default_value = "", hide_default_value = true)]
-    vpn: String,
-    #[command(flatten)]
-    output: Output,
-    #[command(flatten)]
-    target: AdminTarget,
-}
-
-#[derive(Debug, Args)]
 pub(crate) struct ConflictsArguments {
     #[command(flatten)]
     family: FamilyArgument,
@@ -121,7 +109,7 @@ pub(crate) struct ConflictsArguments {
 pub(crate) fn run(command: Command) -> Result<()> {
     match command {
         Command::List(arguments) => list(&arguments),
-        Command::Show(arguments) => show(&arguments),
+        Command::Show(arguments) => show::run(&arguments),
         Command::History(arguments) => history::run(&arguments),
         Command::Watch(arguments) => watch::run(&arguments),
         Command::Conflicts(arguments) => {
@@ -138,24 +126,6 @@ pub(crate) fn run(command: Command) -> Result<()> {
         Command::Release(arguments) => release::run(&arguments),
         Command::Reconfigure(arguments) => reconfigure::run(&arguments),
     }
-}
-
-fn show(OneArguments { ip, vpn, output, target }: &OneArguments) -> Result<()> {
-    let api = AdminClient::new(target)?;
-    let mut listing = Listing::new(io::stdout().lock(), output.output);
-    let wait = if ip.is_ipv4() {
-        let mut lease: Lease = api.get(&ip.path(vpn))?;
-        lease_form(&api, output.output)?(&mut lease);
-        listing.page(std::slice::from_ref(&lease))?;
-        lease.wait
-    } else {
-        let lease: Lease6 = api.get(&ip.path(vpn))?;
-        listing.page(std::slice::from_ref(&lease))?;
-        lease.wait
-    };
-    listing.finish()?;
-    wait.iter().for_each(|wait| eprintln!("{}", super::wait::text(wait)));
-    Ok(())
 }
 
 fn list(arguments: &ListArguments) -> Result<()> {
@@ -251,6 +221,16 @@ impl Row for Conflict {
     ];
     const RARE: &'static [&'static str] = &["vpn"];
 
+    fn for_people(&self) -> impl IntoIterator<Item = (&'static str, String)> {
+        let standing_expires = self.standing.as_ref().and_then(|standing| standing.expires);
+        let times = [
+            ("found", Some(self.found)),
+            ("expires", self.expires),
+            ("standing_expires", standing_expires),
+        ];
+        times.into_iter().filter_map(|(column, seconds)| Some((column, history::time(seconds?))))
+    }
+
     fn cells(&self) -> Vec<String> {
         let or_empty = |text: &Option<String>| text.clone().unwrap_or_default();
         let end = |end: Option<u64>| end.map_or("never".to_owned(), |end| end.to_string());
@@ -272,5 +252,30 @@ impl Row for Conflict {
             self.cause.to_string(),
             self.open.to_string(),
         ]
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::terminal::output::{Listing, OutputFormat};
+
+    #[test]
+    fn a_conflict_has_dates_in_a_table_and_unix_times_in_csv() -> Result<()> {
+        let conflict: Conflict = serde_json::from_value(serde_json::json!({
+            "ip": "10.0.0.7", "found": 1_800_000_000, "log_index": 1, "member": 1, "session": 1,
+            "sequence": 1, "mac": "02:00:00:00:00:01", "expires": 1_800_003_600, "cltt": 0,
+            "cause": "unknown", "open": true,
+        }))?;
+        for (format, times) in [
+            (OutputFormat::Table, ["2027-01-15T08:00:00Z", "2027-01-15T09:00:00Z"]),
+            (OutputFormat::Csv, [",1800000000,", ",1800003600,"]),
+        ] {
+            let mut out = Vec::new();
+            Listing::new(&mut out, format).page(std::slice::from_ref(&conflict))?;
+            let out = String::from_utf8(out)?;
+            assert!(times.iter().all(|time| out.contains(time)), "{out}");
+        }
+        Ok(())
     }
 }

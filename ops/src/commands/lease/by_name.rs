@@ -1,0 +1,80 @@
+//! Finds the leases of a client by its MAC address, host name or reservation name.
+
+use crate::client::{AdminClient, RequestRefused, escape, fill};
+use crate::commands::pages;
+use anyhow::Result;
+use ops_api::hosts::HOST_PATH;
+use ops_api::leases::{LEASES_PATH, Lease};
+use ops_api::leases6::{LEASES6_PATH, Lease6};
+use ops_config::{HostEntry, value};
+use serde::de::DeserializeOwned;
+
+/// Leases of both families.
+#[derive(Default)]
+pub(crate) struct Leases {
+    pub(crate) ipv4: Vec<Lease>,
+    pub(crate) ipv6: Vec<Lease6>,
+}
+
+impl Leases {
+    pub(super) fn is_empty(&self) -> bool {
+        self.ipv4.is_empty() && self.ipv6.is_empty()
+    }
+
+    fn add(&mut self, api: &AdminClient, query: &str) -> Result<()> {
+        self.ipv4.extend(all(api, LEASES_PATH, query)?);
+        match all(api, LEASES6_PATH, query) {
+            // Release 0.1.0 has no IPv6.
+            Err(error) if error.downcast_ref().is_some_and(RequestRefused::is_not_found) => {}
+            leases => self.ipv6.extend(leases?),
+        }
+        Ok(())
+    }
+}
+
+/// Returns the leases of the client that `text` names. `filter` has more query parameters.
+pub(super) fn find(api: &AdminClient, text: &str, filter: &str) -> Result<Leases> {
+    let is_mac = value::mac(text).is_ok();
+    let mut leases = if is_mac { Leases::default() } else { with_hostname(api, text, filter)? };
+    if leases.is_empty() {
+        let macs = match is_mac {
+            true => vec![text.to_owned()],
+            false => reservation(api, text).map(|host| host.mac).unwrap_or_default(),
+        };
+        macs.iter()
+            .try_for_each(|mac| leases.add(api, &format!("&mac={}{filter}", escape(mac))))?;
+    }
+    Ok(leases)
+}
+
+/// Returns the leases with this host name, which may lack its domain.
+pub(crate) fn with_hostname(api: &AdminClient, name: &str, filter: &str) -> Result<Leases> {
+    let mut leases = Leases::default();
+    leases.add(api, &format!("&hostname={}{filter}", escape(name)))?;
+    // The API also returns longer names that start with this one.
+    let is_whole = |hostname: Option<&str>| {
+        let rest = hostname.and_then(|hostname| hostname.get(name.len()..));
+        rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+    };
+    leases
+        .ipv4
+        .retain(|lease| is_whole(lease.hostname_text.as_deref().or(lease.hostname.as_deref())));
+    leases.ipv6.retain(|Lease6 { assignment, .. }| {
+        is_whole(assignment.hostname_text.as_deref().or(assignment.hostname.as_deref()))
+    });
+    Ok(leases)
+}
+
+/// Returns the reservation with this name. Text that is no valid name has none.
+pub(crate) fn reservation(api: &AdminClient, name: &str) -> Option<HostEntry> {
+    api.get(&fill(HOST_PATH, name)).ok()
+}
+
+fn all<T: DeserializeOwned>(api: &AdminClient, path: &str, query: &str) -> Result<Vec<T>> {
+    let mut items = Vec::new();
+    pages::for_each(api, path, query, |page| {
+        items.extend(page.items);
+        Ok(())
+    })?;
+    Ok(items)
+}
