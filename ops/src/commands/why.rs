@@ -1,18 +1,21 @@
 //! `leasehold why`: the reasons why a client has no address, or an unexpected one.
 
+mod search;
+
 use super::family::{Family, FamilyArgument, Ipv6Items};
-use super::lease::leased::first_address;
+use super::pages::Page;
 use super::wait;
-use crate::client::{AdminClient, AdminTarget, escape};
+use crate::client::{AdminClient, AdminTarget};
 use crate::terminal::output::{Listing, Output, OutputFormat, Row};
 use anyhow::Result;
 use clap::Args;
 use ops_api::why::{AskedServer, ClientExchange, WHY_PATH, Why};
 use ops_api::why6::{ClientExchange6, WHY6_PATH, Why6};
 use ops_config::value::display_duration;
+use search::{ClientArguments, Search};
 use serde::Serialize;
+use serde::de::DeserializeOwned;
 use std::io::{self, Write};
-use std::net::IpAddr;
 
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
@@ -26,42 +29,15 @@ pub(crate) struct Arguments {
     target: AdminTarget,
 }
 
-#[derive(Debug, Args)]
-#[group(required = true, multiple = false)]
-struct ClientArguments {
-    /// Diagnose the client with this MAC address (all common formats are accepted)
-    #[arg(long)]
-    mac: Option<String>,
-    /// Diagnose the client with this client identifier
-    #[arg(long, value_name = "HEX")]
-    client_id: Option<String>,
-    /// Diagnose the DHCPv6 client with this DUID
-    #[arg(long, value_name = "HEX")]
-    duid: Option<String>,
-    /// Diagnose the clients with this circuit ID (DHCPv4) or interface ID (DHCPv6)
-    #[arg(long, value_name = "TEXT|0xHEX")]
-    circuit_id: Option<String>,
-    /// Diagnose the clients with this remote ID, for example all clients behind one modem
-    #[arg(long, value_name = "TEXT|0xHEX")]
-    remote_id: Option<String>,
-    /// Diagnose the clients with this subscriber ID
-    #[arg(long, value_name = "TEXT|0xHEX")]
-    subscriber_id: Option<String>,
-    /// Diagnose the client that has leased or requested this address (or a prefix that contains
-    /// it). If you specify a relay agent's address, the command instead lists malformed messages
-    /// received from that relay agent
-    #[arg(long, value_parser = first_address)]
-    ip: Option<IpAddr>,
-}
-
 pub(crate) fn run(arguments: &Arguments) -> Result<()> {
-    let ClientArguments { client_id, duid, ip, .. } = &arguments.client;
-    let needs_ipv4 = client_id.is_some() || matches!(ip, Some(IpAddr::V4(_)));
-    let needs_ipv6 = duid.is_some() || matches!(ip, Some(IpAddr::V6(_)));
+    let api = AdminClient::new(&arguments.target)?;
+    let search = arguments.client.search(&api, arguments.family);
+    let (needs_ipv4, needs_ipv6) = (search.needs_ipv4(), search.needs_ipv6());
     let family = arguments.family.choose(needs_ipv4, needs_ipv6)?;
-    let (api, query) = (AdminClient::new(&arguments.target)?, arguments.client.query());
-    let ipv4 = || api.get::<Why>(&format!("{WHY_PATH}?{query}")).inspect(|it| warn(&it.servers));
-    let ipv6 = || api.get::<Why6>(&format!("{WHY6_PATH}?{query}")).inspect(|it| warn(&it.servers));
+    let query = search.query();
+    let ipv4 = || api.get::<Why>(&format!("{WHY_PATH}?{query}")).inspect(|why| warn(&why.servers));
+    let ipv6 =
+        || api.get::<Why6>(&format!("{WHY6_PATH}?{query}")).inspect(|why| warn(&why.servers));
     if arguments.output.output != OutputFormat::Table {
         let items = Ipv6Items { api: &api, noun: "IPv6 exchange", path: WHY6_PATH, query: &query };
         return arguments
@@ -76,25 +52,41 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     let why = (family != Family::Ipv6).then(ipv4).transpose()?;
     let why6 = match family {
         // Release 0.1.0 has no IPv6, and a server without it has nothing to report.
-        Family::Ipv4 if arguments.family.is_default() && !needs_ipv4 => {
-            api.get::<Why6>(&format!("{WHY6_PATH}?{query}")).ok().filter(|it| !it.items.is_empty())
-        }
+        Family::Ipv4 if arguments.family.is_default() && !needs_ipv4 => api
+            .get::<Why6>(&format!("{WHY6_PATH}?{query}"))
+            .ok()
+            .filter(|why| !why.items.is_empty()),
         Family::Ipv4 => None,
         Family::Ipv6 | Family::All => Some(ipv6()?),
     };
-    let has_ipv4 = why.as_ref().is_some_and(|it| !it.items.is_empty());
-    let has_ipv6 = why6.as_ref().is_some_and(|it| !it.items.is_empty());
+    let why = why.map(|why| Why { items: with_relayed(&api, &search, why.items), ..why });
+    let why6 = why6.map(|why| Why6 { items: with_relayed(&api, &search, why.items), ..why });
+    let has_ipv4 = why.as_ref().is_some_and(|why| !why.items.is_empty());
+    let has_ipv6 = why6.as_ref().is_some_and(|why| !why.items.is_empty());
     if let Some(why) = why.filter(|_| has_ipv4 || !has_ipv6) {
-        explain(&why.items, &why.servers, &mut out)?;
+        explain(&why.items, &why.servers, &search, &mut out)?;
         if why6.is_some() {
             writeln!(out)?;
         }
     }
     if let Some(why) = why6.filter(|_| has_ipv6 || !has_ipv4) {
-        explain(&why.items, &why.servers, &mut out)?;
+        explain(&why.items, &why.servers, &search, &mut out)?;
     }
     out.flush()?;
     Ok(())
+}
+
+/// If the search is for a relay agent's address, adds the unserved clients behind it.
+fn with_relayed<E: Explained>(api: &AdminClient, search: &Search, mut found: Vec<E>) -> Vec<E> {
+    let Search::Ip(_) = search else { return found };
+    // Releases before 0.4.0 refuse this query.
+    let page = api.get::<Page<E>>(&format!("{}?unserved=true&{}", E::PATH, search.query()));
+    let known: Vec<ClientExchange> = found.iter().cloned().map(E::into).collect();
+    found.extend(page.into_iter().flat_map(|page| page.items).filter(|exchange| {
+        let exchange: ClientExchange = exchange.clone().into();
+        !known.iter().any(|known| identity(known) == identity(&exchange))
+    }));
+    found
 }
 
 fn warn(servers: &[AskedServer]) {
@@ -109,7 +101,8 @@ fn warn(servers: &[AskedServer]) {
 }
 
 /// An exchange of either family.
-trait Explained: Clone + Into<ClientExchange> {
+trait Explained: Clone + DeserializeOwned + Into<ClientExchange> {
+    const PATH: &str;
     /// The names of a message and of the client identifier.
     const MESSAGE: &str;
     const IDENTIFIER: &str;
@@ -120,6 +113,7 @@ trait Explained: Clone + Into<ClientExchange> {
 }
 
 impl Explained for ClientExchange {
+    const PATH: &str = WHY_PATH;
     const MESSAGE: &str = "message";
     const IDENTIFIER: &str = "client-id ";
     const PORT: u16 = server_wire::BOOTP_PORT_SERVER;
@@ -130,6 +124,7 @@ impl Explained for ClientExchange {
 }
 
 impl Explained for ClientExchange6 {
+    const PATH: &str = WHY6_PATH;
     const MESSAGE: &str = "DHCPv6 message";
     const IDENTIFIER: &str = "DUID ";
     const PORT: u16 = server_wire::v6::PORT_SERVER;
@@ -145,31 +140,15 @@ fn or_empty(value: Option<impl ToString>) -> String {
     value.map(|value| value.to_string()).unwrap_or_default()
 }
 
-impl ClientArguments {
-    fn query(&self) -> String {
-        let ip = self.ip.map(|ip| ip.to_string());
-        let keys = [
-            ("mac", &self.mac),
-            ("client_id", &self.client_id),
-            ("duid", &self.duid),
-            ("circuit_id", &self.circuit_id),
-            ("remote_id", &self.remote_id),
-            ("subscriber_id", &self.subscriber_id),
-            ("ip", &ip),
-        ];
-        let given = keys.iter().find_map(|(key, text)| Some((key, text.as_ref()?)));
-        given.map(|(key, text)| format!("{key}={}", escape(text))).unwrap_or_default()
-    }
-}
-
 /// Prints each client with its exchanges, and then the meaning of the reasons.
 fn explain<E: Explained>(
     exchanges: &[E],
     servers: &[AskedServer],
+    search: &Search,
     out: &mut impl Write,
 ) -> io::Result<()> {
     if exchanges.is_empty() {
-        return nothing_received::<E>(servers, out);
+        return nothing_received::<E>(servers, search, out);
     }
     let items: Vec<ClientExchange> = exchanges.iter().cloned().map(E::into).collect();
     let row = |(item, exchange)| TableRow(item, name_of(item, servers), E::addresses(exchange));
@@ -198,7 +177,11 @@ fn explain<E: Explained>(
     Ok(())
 }
 
-fn nothing_received<E: Explained>(servers: &[AskedServer], out: &mut impl Write) -> io::Result<()> {
+fn nothing_received<E: Explained>(
+    servers: &[AskedServer],
+    search: &Search,
+    out: &mut impl Write,
+) -> io::Result<()> {
     let since = servers.iter().filter_map(|server| {
         let seconds = server.started_seconds_ago?;
         Some(format!("{} (started {} ago)", server.name, display_duration(seconds)))
@@ -206,6 +189,14 @@ fn nothing_received<E: Explained>(servers: &[AskedServer], out: &mut impl Write)
     let since: Vec<String> = since.collect();
     if since.is_empty() {
         return writeln!(out, "no server answered; see `leasehold cluster status`");
+    }
+    if *search == Search::Unserved {
+        let servers = since.join(" and ");
+        return writeln!(
+            out,
+            "No {} from an unserved client has been recorded by {servers}.",
+            E::MESSAGE
+        );
     }
     writeln!(
         out,
@@ -383,7 +374,7 @@ mod tests {
         };
         let servers = vec![server(1, "a"), server(2, "b")];
         let mut out = Vec::new();
-        explain(&items, &servers, &mut out).expect("memory takes it");
+        explain(&items, &servers, &Search::Mac(String::new()), &mut out).expect("memory takes it");
         String::from_utf8(out).expect("it is text")
     }
 
@@ -415,7 +406,7 @@ no_address: What to do about no_address.
         let text = explained(Vec::new());
         assert!(text.contains("a (started 1h ago) and b (started 1h ago)"), "{text}");
         let mut out = Vec::new();
-        explain::<ClientExchange>(&[], &[], &mut out).expect("memory takes it");
+        explain::<ClientExchange>(&[], &[], &Search::Unserved, &mut out).expect("memory takes it");
         assert!(out.starts_with(b"no server answered"));
     }
 }

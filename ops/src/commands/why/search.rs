@@ -1,0 +1,186 @@
+//! The arguments of `leasehold why` that select clients, and the API query for them.
+
+use crate::client::{AdminClient, escape};
+use crate::commands::family::FamilyArgument;
+use crate::commands::lease::by_name;
+use crate::commands::lease::leased::first_address;
+use crate::commands::pages::Page;
+use clap::Args;
+use clap::builder::NonEmptyStringValueParser;
+use ops_api::why::WHY_PATH;
+use ops_api::why6::WHY6_PATH;
+use ops_config::value;
+use serde::de::IgnoredAny;
+use std::net::IpAddr;
+
+const MAC_LEN: usize = 6;
+
+#[derive(Debug, Args)]
+#[group(multiple = false)]
+pub(super) struct ClientArguments {
+    /// A MAC address, IP address, client identifier, DUID, relay agent option value, host name or
+    /// reservation name. Without a client, the command lists the unserved clients
+    #[arg(value_name = "CLIENT", value_parser = NonEmptyStringValueParser::new())]
+    text: Option<String>,
+    /// Diagnose the client with this MAC address (all common formats are accepted)
+    #[arg(long)]
+    mac: Option<String>,
+    /// Diagnose the client with this client identifier
+    #[arg(long, value_name = "HEX")]
+    client_id: Option<String>,
+    /// Diagnose the DHCPv6 client with this DUID
+    #[arg(long, value_name = "HEX")]
+    duid: Option<String>,
+    /// Diagnose the clients with this circuit ID (DHCPv4) or interface ID (DHCPv6)
+    #[arg(long, value_name = "TEXT|0xHEX")]
+    circuit_id: Option<String>,
+    /// Diagnose the clients with this remote ID, for example all clients behind one modem
+    #[arg(long, value_name = "TEXT|0xHEX")]
+    remote_id: Option<String>,
+    /// Diagnose the clients with this subscriber ID
+    #[arg(long, value_name = "TEXT|0xHEX")]
+    subscriber_id: Option<String>,
+    /// Diagnose the client that has leased or requested this address (or a prefix that contains
+    /// it). If you specify a relay agent's address, the command lists its malformed messages, and
+    /// the table also shows the unserved clients behind it
+    #[arg(long, value_parser = first_address)]
+    ip: Option<IpAddr>,
+}
+
+/// The clients that one query selects.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Search {
+    Mac(String),
+    ClientId(String),
+    Duid(String),
+    CircuitId(String),
+    RemoteId(String),
+    SubscriberId(String),
+    Ip(IpAddr),
+    Unserved,
+}
+
+impl ClientArguments {
+    /// Returns the search for the arguments. For a positional one, this is the first reading that
+    /// finds a client.
+    pub(super) fn search(&self, api: &AdminClient, family: FamilyArgument) -> Search {
+        let Some(text) = &self.text else { return self.flag().unwrap_or(Search::Unserved) };
+        let is_allowed =
+            |search: &Search| family.choose(search.needs_ipv4(), search.needs_ipv6()).is_ok();
+        let readings = readings(text);
+        if let [only] = &readings[..] {
+            return only.clone();
+        }
+        let named = std::iter::once_with(|| named(api, text)).flatten();
+        let mut candidates = readings.iter().cloned().chain(named).filter(is_allowed).peekable();
+        let first = candidates.peek().cloned().unwrap_or_else(|| Search::RemoteId(text.clone()));
+        candidates.find(|search| search.finds_any(api, family)).unwrap_or(first)
+    }
+
+    fn flag(&self) -> Option<Search> {
+        let flags = [
+            self.mac.clone().map(Search::Mac),
+            self.client_id.clone().map(Search::ClientId),
+            self.duid.clone().map(Search::Duid),
+            self.circuit_id.clone().map(Search::CircuitId),
+            self.remote_id.clone().map(Search::RemoteId),
+            self.subscriber_id.clone().map(Search::SubscriberId),
+            self.ip.map(Search::Ip),
+        ];
+        flags.into_iter().flatten().next()
+    }
+}
+
+/// Returns the identifiers that a text may be, the most likely first.
+fn readings(text: &str) -> Vec<Search> {
+    // Eight pairs of digits are valid IPv6, but are far more likely to be an identifier.
+    let has_only_octets = text.split(':').all(|group| group.len() == 2);
+    if let Some(ip) = first_address(text).ok().filter(|_| !has_only_octets) {
+        return vec![Search::Ip(ip)];
+    }
+    let mut readings = Vec::new();
+    if let Ok(octets) = value::hex(text) {
+        match octets.len() {
+            MAC_LEN => readings.push(Search::Mac(text.to_owned())),
+            _ => readings.extend([Search::ClientId, Search::Duid].map(|by| by(text.to_owned()))),
+        }
+        // Many modems send their MAC address as a binary remote ID.
+        if !text.starts_with("0x") {
+            readings
+                .extend([Search::RemoteId, Search::CircuitId].map(|by| by(format!("0x{octets}"))));
+        }
+    }
+    let relay_options = [Search::RemoteId, Search::CircuitId, Search::SubscriberId];
+    readings.extend(relay_options.map(|by| by(text.to_owned())));
+    readings
+}
+
+/// Returns the searches for the clients whose reservation or lease has this name.
+fn named(api: &AdminClient, name: &str) -> Vec<Search> {
+    let mut searches = Vec::new();
+    if let Some(host) = by_name::reservation(api, name) {
+        let duids = host.ipv6().map(|ipv6| ipv6.duid.clone()).unwrap_or_default();
+        searches.extend(host.mac.into_iter().map(Search::Mac));
+        searches.extend(host.client_id.into_iter().map(Search::ClientId));
+        searches.extend(duids.into_iter().map(Search::Duid));
+        searches.extend(host.circuit_id.into_iter().map(Search::CircuitId));
+        searches.extend(host.remote_id.into_iter().map(Search::RemoteId));
+        searches.extend(host.subscriber_id.into_iter().map(Search::SubscriberId));
+    }
+    let leases = by_name::with_hostname(api, name, "").unwrap_or_default();
+    searches.extend(leases.ipv4.into_iter().map(|lease| Search::Mac(lease.mac)));
+    searches.extend(leases.ipv6.into_iter().map(|lease| Search::Duid(lease.assignment.duid)));
+    searches
+}
+
+impl Search {
+    pub(super) fn needs_ipv4(&self) -> bool {
+        matches!(self, Search::ClientId(_) | Search::Ip(IpAddr::V4(_)))
+    }
+
+    pub(super) fn needs_ipv6(&self) -> bool {
+        matches!(self, Search::Duid(_) | Search::Ip(IpAddr::V6(_)))
+    }
+
+    pub(super) fn query(&self) -> String {
+        let (key, text): (_, &str) = match self {
+            Search::Mac(text) => ("mac", text),
+            Search::ClientId(text) => ("client_id", text),
+            Search::Duid(text) => ("duid", text),
+            Search::CircuitId(text) => ("circuit_id", text),
+            Search::RemoteId(text) => ("remote_id", text),
+            Search::SubscriberId(text) => ("subscriber_id", text),
+            Search::Ip(ip) => ("ip", &ip.to_string()),
+            Search::Unserved => ("unserved", "true"),
+        };
+        format!("{key}={}", escape(text))
+    }
+
+    fn finds_any(&self, api: &AdminClient, family: FamilyArgument) -> bool {
+        let has_items = |path| {
+            let page = api.get::<Page<IgnoredAny>>(&format!("{path}?{}", self.query()));
+            page.is_ok_and(|page| !page.items.is_empty())
+        };
+        family.choose(true, self.needs_ipv6()).is_ok() && has_items(WHY_PATH)
+            || family.choose(self.needs_ipv4(), true).is_ok() && has_items(WHY6_PATH)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_positional_argument_is_read_as_in_the_console() {
+        for (text, expected) in [
+            ("10.0.0.7", "ip=10.0.0.7"),
+            ("2001:db8:100::/56", "ip=2001:db8:100::"),
+            ("0016.3e00.0008", "mac=0016.3e00.0008 remote_id=0x00163e000008"),
+            ("00:01:00:01:2a:2b:2c:2d", "client_id=00:01:00:01:2a:2b:2c:2d duid=00:01:"),
+            ("eth 1/7", "remote_id=eth%201%2F7 circuit_id=eth%201%2F7 subscriber_id="),
+        ] {
+            let queries: Vec<String> = readings(text).iter().map(Search::query).collect();
+            assert!(queries.join(" ").starts_with(expected), "{text}: {queries:?}");
+        }
+    }
+}
