@@ -3,13 +3,29 @@
 use clap::Command;
 use std::fmt::Write;
 
-/// The top-level commands by task. clap can list commands under only one heading.
-const GROUPS: [(&str, &[&str]); 5] = [
+/// Headings with their commands. clap can list commands under only one heading.
+type Groups = [(&'static str, &'static [&'static str])];
+
+/// The top-level commands by task.
+const GROUPS: &Groups = &[
     ("Setup", &["setup", "serve", "import", "demo"]),
     ("Configuration", &["config", "subnet", "pool", "prefix-pool", "class", "option", "host"]),
     ("Operation", &["status", "cluster", "lease", "dns", "console", "token"]),
     ("Troubleshooting", &["why", "subscriber", "wait", "leasequery", "support"]),
     ("Other", &["completions", "man"]),
+];
+
+const CLUSTER_GROUPS: &Groups = &[
+    (
+        "Daily operation",
+        &["status", "can-stop", "drain", "undrain", "transfer", "relays", "certificates", "backup"],
+    ),
+    (
+        "Membership",
+        &["init", "token", "join", "rejoin", "witness-secret", "replace", "remove", "address"],
+    ),
+    ("Disaster recovery", &["partner-down", "restore", "resume"]),
+    ("Other", &["legacy-output"]),
 ];
 
 /// The arguments of each example, after the words of its command.
@@ -32,10 +48,10 @@ const EXAMPLES: [(&str, &[&str]); 15] = [
         "cluster backup",
         &["--into /var/backups/leasehold --keep 14 --password-file backup.password"],
     ),
-    ("lease list", &["--subnet 10.30.0.0/24", "--mac 00:16:3e:00:00:07 --family all"]),
+    ("lease list", &["--subnet 10.30.0.0/24", "--mac 00:16:3e:00:00:07"]),
     ("lease history", &["--ip 10.30.0.77 --at 2026-12-16T14:00:00Z"]),
     ("token new", &["prometheus --role read"]),
-    ("why", &["--mac 00:16:3e:00:00:07", "--remote-id modem-17 --family all"]),
+    ("why", &["00:16:3e:00:00:07", "printer", "--remote-id modem-17"]),
     ("subscriber", &["--ip 10.30.0.77"]),
     ("leasequery", &["--server 192.0.2.1 --server 192.0.2.2 --ip 10.30.0.77"]),
 ];
@@ -47,8 +63,13 @@ pub(super) fn add_to(mut program: Command) -> Command {
         let text = format!("Examples:{}", String::from_iter(lines));
         program = with_footer(program, &Vec::from_iter(command.split(' ')), text);
     }
-    let (groups, header) = (groups(&program), *program.get_styles().get_header());
-    program.help_template(format!(
+    let program = program.mut_subcommand("cluster", |cluster| grouped(cluster, CLUSTER_GROUPS));
+    grouped(program, GROUPS)
+}
+
+fn grouped(parent: Command, groups: &Groups) -> Command {
+    let (groups, header) = (listing(&parent, groups), *parent.get_styles().get_header());
+    parent.help_template(format!(
         "{{about}}\n\n{{usage-heading}} {{usage}}\n\n{groups}{header}Options:{header:#}\n{{options}}"
     ))
 }
@@ -60,19 +81,31 @@ fn with_footer(command: Command, path: &[&str], text: String) -> Command {
     }
 }
 
-fn groups(program: &Command) -> String {
-    let styles = program.get_styles();
+fn listing(parent: &Command, groups: &Groups) -> String {
+    let styles = parent.get_styles();
     let (header, literal, mut text) = (styles.get_header(), styles.get_literal(), String::new());
+    let width = parent.get_subcommands().map(|command| command.get_name().len() + 2).max();
+    let width = width.unwrap_or_default();
     // Writing to a String does not fail.
-    for (title, names) in GROUPS {
+    for (title, names) in groups {
         let _ = writeln!(text, "{header}{title} commands:{header:#}");
-        for command in names.iter().filter_map(|name| program.find_subcommand(name)) {
-            let (name, about) = (command.get_name(), command.get_about().cloned());
-            let _ = writeln!(text, "  {literal}{name:<13}{literal:#}{}", about.unwrap_or_default());
+        for command in names.iter().filter_map(|name| parent.find_subcommand(name)) {
+            let name = command.get_name();
+            let _ = writeln!(text, "  {literal}{name:<width$}{literal:#}{}", summary(command));
         }
         text.push('\n');
     }
     text
+}
+
+/// Returns the first sentence of a command's description, and its alias.
+fn summary(command: &Command) -> String {
+    let about = command.get_about().map(ToString::to_string).unwrap_or_default();
+    let sentence = about.split(". ").next().unwrap_or_default();
+    match command.get_visible_aliases().next() {
+        Some(alias) => format!("{sentence} (alias: {alias})"),
+        None => sentence.to_owned(),
+    }
 }
 
 #[cfg(test)]
@@ -84,11 +117,26 @@ mod tests {
     #[test]
     fn every_command_is_in_one_group() {
         let program = Cli::command();
-        let mut all = Vec::from_iter(program.get_subcommands().map(Command::get_name));
-        let mut grouped = GROUPS.map(|(_, names)| names).concat();
-        all.sort_unstable();
-        grouped.sort_unstable();
-        assert_eq!(grouped, all);
+        let cluster = program.find_subcommand("cluster").expect("it is a command");
+        for (parent, groups) in [(&program, GROUPS), (cluster, CLUSTER_GROUPS)] {
+            let mut all = Vec::from_iter(parent.get_subcommands().map(Command::get_name));
+            let mut grouped = Vec::from_iter(groups.iter().flat_map(|(_, names)| *names).copied());
+            all.sort_unstable();
+            grouped.sort_unstable();
+            assert_eq!(grouped, all);
+        }
+    }
+
+    #[test]
+    fn both_listings_are_grouped_and_fit_a_standard_terminal() {
+        for (words, expected) in [
+            (&["leasehold", "--help"][..], "Manage host reservations (alias: reservation)"),
+            (&["leasehold", "cluster", "--help"], "Disaster recovery commands:\n  partner-down"),
+        ] {
+            let help = add_to(Cli::command()).try_get_matches_from(words).unwrap_err().to_string();
+            assert!(help.contains(expected), "{help}");
+            assert_eq!(help.lines().find(|line| line.len() > 80), None);
+        }
     }
 
     #[test]

@@ -56,7 +56,7 @@ enum Command {
     Serve(serve::Arguments),
     /// Run a demo cluster with simulated clients on this machine
     Demo(demo::Arguments),
-    /// Show whether all clients are being served, and how to fix any problems
+    /// Show whether all clients are served, and how to fix any problems
     Status(status::Arguments),
     /// Manage the cluster and its members
     #[command(subcommand)]
@@ -80,33 +80,33 @@ enum Command {
     #[command(subcommand)]
     Option(network::option::Command),
     /// Manage host reservations
-    #[command(subcommand)]
+    #[command(subcommand, visible_alias = "reservation", aliases = ["reservations", "hosts"])]
     Host(Box<host::Command>),
     /// List, search and release leases
     #[command(subcommand)]
     Lease(lease::Command),
-    /// Show the reservations, leases and lease history for a device or a subscriber's access line
+    /// Show a device's or access line's reservations, leases and history
     Subscriber(Box<subscriber::Arguments>),
-    /// Explain why a client has no address
+    /// Explain why a client has no address, or list unserved clients
     Why(Box<why::Arguments>),
-    /// Show addresses that are temporarily unavailable to clients, for example after a server
-    /// failure
-    #[command(subcommand)]
+    /// Show held addresses. These are temporarily unavailable to clients, for example after a
+    /// server failure
+    #[command(subcommand, visible_alias = "hold-down", aliases = ["held", "waits"])]
     Wait(wait::Command),
     /// Show and resend dynamic DNS (DDNS) updates
-    #[command(subcommand)]
+    #[command(subcommand, visible_alias = "ddns")]
     Dns(dns::Command),
     /// Print a sign-in link for the web console
     Console(console::Arguments),
     /// Manage API tokens
     #[command(subcommand)]
     Token(token::Command),
-    /// Convert another DHCP server's configuration and leases to Leasehold format
+    /// Convert another DHCP server's configuration and leases
     #[command(subcommand)]
     Import(import::Command),
     /// Send leasequeries to DHCP servers
     Leasequery(Box<leasequery::Arguments>),
-    /// Create a diagnostic archive for a bug report (secrets are excluded)
+    /// Create a diagnostic archive for a bug report, without secrets
     Support(support::Arguments),
     /// Print a shell completion script
     Completions {
@@ -222,7 +222,7 @@ mod tests {
         check("man folder", Ok(()));
         check("serve --config member.toml", Ok(()));
         check("console --admin https://dhcp-a:6780 --token-file anna", Ok(()));
-        check("serve", Err(ErrorKind::MissingRequiredArgument));
+        check("serve", Ok(()));
         check("demo --exit-after 20s --clients 50 --kill-leader", Ok(()));
         check("demo --exit-after soon", Err(ErrorKind::ValueValidation));
         check("cluster init --admin http://127.0.0.1:6780", Ok(()));
@@ -236,7 +236,9 @@ mod tests {
         check("cluster address 2", Err(ErrorKind::MissingRequiredArgument));
         check("cluster certificates --output json", Ok(()));
         check("why --mac 0016.3e00.0007 --output csv", Ok(()));
-        check("why", Err(ErrorKind::MissingRequiredArgument));
+        check("why", Ok(()));
+        check("why 00:16:3e:00:00:08", Ok(()));
+        check("why modem-7 --ip 10.0.0.1", Err(ErrorKind::ArgumentConflict));
         check("why --mac 00163e000007 --ip 10.0.0.1", Err(ErrorKind::ArgumentConflict));
         check("cluster certificates --authority", Ok(()));
         check("cluster remove 3 --yes", Ok(()));
@@ -259,7 +261,7 @@ mod tests {
         );
         check("cluster restore file --check", Ok(()));
         check("cluster restore file --config member.toml --longest-lease 12h --yes", Ok(()));
-        check("cluster restore file", Err(ErrorKind::MissingRequiredArgument));
+        check("cluster restore file", Ok(()));
         check("config check network.toml", Ok(()));
         check("config diff network.toml --token-file t", Ok(()));
         check("token new prometheus --role read --data /srv/leasehold", Ok(()));
@@ -270,12 +272,18 @@ mod tests {
         check("lease show 10.0.0.1", Ok(()));
         check("lease show 10.0.0.1 --vpn 0x00000500000001", Ok(()));
         check("lease release 10.0.0.1 --vpn red --yes", Ok(()));
-        check("lease show ten", Err(ErrorKind::ValueValidation));
+        check("lease show printer", Ok(()));
+        check("lease show 10.0.0.256", Err(ErrorKind::ValueValidation));
+        check("lease show 2001:db8:::1", Err(ErrorKind::ValueValidation));
+        check("lease release printer", Err(ErrorKind::ValueValidation));
         check("lease release 10.0.0.1 --yes", Ok(()));
         check("lease release 10.0.0.1 --now --yes", Ok(()));
         check("host set printer --mac 02:00:00:00:00:01 --now", Ok(()));
         check("host add printer --now", Err(ErrorKind::UnknownArgument));
         check("wait list --output json", Ok(()));
+        check("hold-down list", Ok(()));
+        check("reservation show printer", Ok(()));
+        check("ddns list", Ok(()));
         check("cluster resume --check", Ok(()));
         check("dns list --pending --output csv", Ok(()));
         check("import isc-dhcpd dhcpd.conf --leases a --leases b --into site", Ok(()));

@@ -59,24 +59,23 @@ pub(crate) enum Command {
     /// or removed, or if it cannot recover from a rollback of its data directory. Reads the join
     /// token from standard input
     Rejoin(RejoinArguments),
-    /// Print a secret that lets a witness join the cluster automatically. The secret is valid only
-    /// for the named witness
+    /// Print a secret that lets a witness join automatically. The secret is valid only for the
+    /// named witness
     WitnessSecret(WitnessSecretArguments),
     /// Show the status of the cluster and its members
     Status(StatusArguments),
-    /// Check whether a member can be stopped without affecting clients. The exit status is 1 if
-    /// stopping the member is unsafe
+    /// Check whether a member can be stopped safely. The exit status is 1 if stopping the member
+    /// would affect clients
     CanStop(CanStopArguments),
-    /// List the relay agents and show which servers receive messages from each
+    /// List the relay agents and the servers that each one reaches
     Relays(RelaysArguments),
-    /// Prepare a server for maintenance by moving its clients to the other servers
+    /// Move a server's clients to the others before maintenance
     Drain(DrainArguments),
-    /// Declare the other members permanently lost, and make this server the only member of the
+    /// Declare the other members permanently lost. This server becomes the only member of the
     /// cluster
     PartnerDown(PartnerDownArguments),
-    /// Resume full service immediately after a server failure or a restore. Without this command,
-    /// the cluster avoids duplicate addresses by waiting until any leases lost in the failure have
-    /// expired
+    /// Resume full service at once after a failure or a restore. Without this command, the cluster
+    /// avoids duplicate addresses by waiting until any leases lost in the failure have expired
     Resume(ResumeArguments),
     /// Return a drained server to service
     Undrain(UndrainArguments),
@@ -84,20 +83,22 @@ pub(crate) enum Command {
     Transfer(TransferArguments),
     /// Permanently remove a member from the cluster
     Remove(RemoveArguments),
-    /// Remove a permanently failed member, and print instructions for replacing it
+    /// Remove a failed member, and show how to replace it. Use this command only if the member has
+    /// failed permanently
     Replace(ReplaceArguments),
-    /// Update the address that this member uses to connect to another member. Use this command if
-    /// the IP addresses of all members changed at the same time
+    /// Update the address at which this member reaches another. Use this command if the IP
+    /// addresses of all members changed at the same time
     Address(AddressArguments),
     /// Show the members' keys and certificates, and when they expire
     Certificates(CertificatesArguments),
-    /// Back up all leases, host reservations, settings and tokens to a file
+    /// Back up all leases, reservations, settings and tokens
     Backup(BackupArguments),
     /// Restore a backup as a single-member cluster. Use this command only if all members have been
     /// lost
     Restore(RestoreArguments),
-    /// Enable or disable compatibility with scripts that expect the API and command output of the
-    /// pre-release version. Migrating from that version enables this setting automatically
+    /// Enable or disable the pre-release output format. It keeps scripts working that expect the
+    /// API and command output of the pre-release version. Migrating from that version enables this
+    /// setting automatically
     LegacyOutput(LegacyOutputArguments),
 }
 
