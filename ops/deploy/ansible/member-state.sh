@@ -1,0 +1,41 @@
+#!/bin/sh
+# Prints what the playbook needs to know about this machine, as JSON. Changes nothing.
+#
+# state: empty    no data, and not running
+#        waiting  running, but has never belonged to a cluster
+#        quorum   belongs to a cluster, and has a quorum
+#        member   belongs to a cluster, without a quorum
+#        unknown  has files or is running, but does not answer
+set -eu
+data=/var/lib/leasehold
+
+reports() { printf '%s\n' "$status" | grep -Eq "^  $1"; }
+
+active=false
+if systemctl is-active --quiet leasehold; then active=true; fi
+
+files=
+# `cluster restore` deletes the files of an interrupted restore.
+if [ -d $data ] && { [ ! -d $data/restoring ] || [ -e $data/identity ]; }; then
+  files=$(find $data/ -mindepth 1 -maxdepth 1 ! -name lost+found)
+fi
+
+if status=$(leasehold cluster status --data $data --output json 2>/dev/null); then
+  if reports '"cluster": null,' && reports '"last_log_index": 0,' && [ ! -e $data/damaged ]; then
+    state=waiting
+  elif reports '"mode": "(quorum|sole)"'; then
+    state=quorum
+  else
+    state=member
+  fi
+elif [ $active = false ] && [ -z "$files" ]; then
+  state=empty
+else
+  state=unknown
+fi
+
+locked=false
+if grep -qsx "create = false" /etc/leasehold/member.toml; then locked=true; fi
+
+printf '{"state": "%s", "active": %s, "locked": %s, "restored": "%s"}\n' \
+  $state $active $locked "$(cat /etc/leasehold/restored-backup 2>/dev/null || true)"
