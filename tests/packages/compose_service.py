@@ -1,7 +1,8 @@
 """Prints the systemd-nspawn arguments for one service of a Compose file, each followed by a NUL.
 
 Usage: compose_service.py FILE SERVICE
-Named volumes become folders beside the file. `${NAME:-default}` is read from the environment.
+Named volumes become folders in `volumes` beside the file, and missing folders are created as by Docker.
+`${NAME:-default}` is read from the environment.
 """
 
 import os
@@ -21,9 +22,10 @@ for key, value in service["environment"].items():
     arguments.append(f"--setenv={key}={shown}")
 for volume in service["volumes"]:
     source, target, *flags = volume.split(":")
-    if source in compose["volumes"]:
-        (file.parent / source).mkdir(exist_ok=True)
-    arguments.append(f"--bind{'-ro' if 'ro' in flags else ''}={file.parent / source}:{target}")
+    path = file.parent / ("volumes" if source in compose["volumes"] else "") / source
+    if not path.exists():
+        path.mkdir(parents=True)
+    arguments.append(f"--bind{'-ro' if 'ro' in flags else ''}={path}:{target}")
 for secret in service["secrets"]:
     source = file.parent / compose["secrets"][secret["source"]]["file"]
     arguments.append(f"--bind-ro={source}:/run/secrets/{secret['target']}")

@@ -1,10 +1,9 @@
 #!/usr/bin/env bash
-# examples.sh: runs the Compose file and the Ansible playbook of ops/deploy.
+# examples.sh: starts the Compose file and the Ansible playbook of ops/deploy, as docs/operate/bootstrap.md says.
+# The longer tests of that page are in deployment/.
 #
 # Usage: examples.sh FOLDER      (FOLDER has the packages, as `make package` writes them)
-# The services of the Compose file run from our image under systemd-nspawn, without a Docker engine.
-# ansible-core reaches its machines through nsenter in place of ssh.
-# Environment: see machines.sh. LEASEHOLD_LONG=1 also tests a repeated run, a reinstallation and upgrades.
+# Environment: see machines.sh.
 # Exit status: 0 all checks passed, or nothing could be checked here (it says so); 1 a check failed.
 set -Eeuo pipefail
 
@@ -13,113 +12,97 @@ packages=$(realpath "$1") suite=examples
 here=$(dirname "$(realpath "$0")")
 # shellcheck source=machines.sh
 . "$here/machines.sh"
-command -v ansible-playbook >/dev/null || skip "needs ansible-core"
-cp -r "$here"/../../ops/deploy/{ansible,compose} "$work"
-connect client ""
+# shellcheck source=deployment/site.sh
+. "$here/deployment/site.sh"
+# shellcheck source=deployment/controller.sh
+. "$here/deployment/controller.sh"
+# shellcheck source=deployment/containers.sh
+. "$here/deployment/containers.sh"
+# shellcheck source=deployment/certificates.sh
+. "$here/deployment/certificates.sh"
+# shellcheck source=deployment/clients.sh
+. "$here/deployment/clients.sh"
+add_direct_client client
+connect_host router 254
 
-check "Compose: three empty members serve a client"
-unpack_image "$work/image"
-members=(dhcp-a dhcp-b witness)
-(umask 077 && openssl rand -hex 32 >"$work/compose/cluster.secret")
-"$work/image/usr/bin/leasehold" cluster witness-secret witness --secret-file "$work/compose/cluster.secret" \
-  >"$work/compose/witness.secret"
-for index in 0 1 2; do
-  name=${members[index]}
-  connect "$name-c" "192.0.2.$((index + 1))/24"
-  ip -n "$lab-$name-c" link set eth1 down
-  ip -n "$lab-$name-c" link set eth1 name eth0 up
-  echo "192.0.2.$((index + 1)) $name" >>"$work/image/etc/hosts"
-done
-up() {
-  local name arguments
-  for name in "${members[@]}"; do
-    mapfile -d '' arguments < <(/usr/bin/python3 "$here/compose_service.py" "$work/compose/compose.yaml" "$name")
-    systemd-nspawn --quiet --register=no --keep-unit --directory="$work/image" --volatile=overlay \
-      --network-namespace-path="/run/netns/$lab-$name-c" "${arguments[@]}" </dev/null >"$work/$name-c.out" 2>&1 &
-    until_true pgrep -P $! -x leasehold
-    pgrep -P $! -x leasehold >"$work/$name-c.leader"
-  done
+# request FOLDER URL [ARGUMENT...]: calls a member with the CA certificates and the token in this folder.
+request() {
+  at router curl --silent --show-error --fail --noproxy '*' --cacert "$1/leasehold-ca.pem" \
+    --oauth2-bearer "$(<"$1/leasehold.secret")" "${@:2}"
 }
-down() {
+metrics_are_served() {
   local name
   for name in "${members[@]}"; do
-    kill "$(cat "$work/$name-c.leader")"
-    rm "$work/$name-c.leader"
+    request "$1" "https://${ipv4[$name]}:6780/metrics" | grep ^leasehold_member_info >/dev/null
   done
-  wait
 }
-inside() { nsenter --target "$(cat "$work/$1-c.leader")" --all -- /usr/bin/leasehold "${@:2}"; }
-CREATE=true up
-until_true inside dhcp-a cluster can-stop
-address=$(lease client)
-[[ $address == 192.0.2.1?? ]]
+clients_get_leases() {
+  address=$(lease client)
+  [[ $address == 192.0.2.1?? ]]
+  rm -f "$work/client-6.leases"
+  run_dhclient client 6
+  same "$(query "$(block "Test leasequery")" 2>/dev/null | grep -w active |
+    grep -cwF -e "$address" -e "$(<"$work/client-6.address")")" 2
+}
+
+check "the files in ops/deploy are those on the page"
+block "Deploy with Ansible" 1 | diff - "$controller/inventory.yml"
+block "Deploy with Ansible" 2 | diff - "$controller/network.toml"
+block "Deploy with Ansible" 2 | diff - "$project/network.toml"
+
+check "Compose: three empty members serve clients, metrics and backups"
+run_compose_block 1
+clients_get_leases
+run_compose_block 2
+metrics_are_served "$project"
+run_compose_block 3
+inside dhcp-b cluster restore --check --password-file /run/secrets/backup \
+  "/backups/$(basename "$project"/backups/*.backup)" >>"$work/compose.out"
 
 check "Compose: the cluster survives new containers and a lost volume"
-down
-rm -r "$work/compose/dhcp-a"
-up
-until_true inside dhcp-a cluster can-stop
-inside dhcp-a lease list | grep -q "$address"
-down
-for name in "${members[@]}"; do ip -n "$lab-$name-c" address flush dev eth0; done
+down "${members[@]}"
+rm -r "$project/volumes/dhcp-a"
+sed -i 's/^  # LEASEHOLD_/  LEASEHOLD_/' "$project/compose.yaml"
+issue_certificates "$work/tls"
+cp "$work/tls/ca.pem" "$project/leasehold-ca.pem"
+for name in "${members[@]}"; do
+  cp "$work/tls/$name.pem" "$project/tls/$name/admin.pem"
+  cp "$work/tls/$name.key" "$project/tls/$name/admin.key"
+done
+docker compose up
+inside dhcp-a lease list --family ipv4 | grep "$address" >/dev/null
+
+check "Compose: custom certificates, the Kea API and a lease script"
+metrics_are_served "$project"
+request "$project" https://192.0.2.2:8000/dhcp4 --basic --user "kea:$(<"$project/leasehold.secret")" \
+  --json "{\"command\": \"lease4-get\", \"arguments\": {\"ip-address\": \"$address\"}}" | grep -q '"result": *0'
+cp "$project"/{leasehold,script}.secret
+install -D "$(command -v busybox)" "$project/script/busybox"
+install /dev/stdin "$project/script/on-lease" <<'END'
+#!/script/busybox sh
+echo "$1 $3" >>/var/lib/leasehold/calls
+END
+up script
+until_true test -s "$project/volumes/script/cursor"
+ip -n "$lab-client" link set eth1 address 02:00:00:00:00:07
+until_true grep -qx "add $(lease client)" "$project/volumes/script/calls"
+down script "${members[@]}"
+disconnect_containers
 
 check "Ansible: the first run installs a cluster"
-for index in 0 1 2; do
-  connect "${members[index]}" "192.0.2.$((index + 1))/24"
-  boot "${members[index]}"
+for name in "${members[@]}"; do
+  connect_host "$name" "${ipv4[$name]##*.}"
+  boot "$name"
 done
-cat >"$work/ssh" <<END
-#!/usr/bin/env bash
-exec nsenter --target "\$(cat "$work/\${*: -2:1}.leader")" --all -- env -i HOME=/root \\
-  PATH=/usr/sbin:/usr/bin:/sbin:/bin sh -c "\${*: -1}"
-END
-chmod +x "$work/ssh"
-cp "$packages"/leasehold_*.deb "$work/ansible/leasehold.deb"
-openssl rand -hex 32 >"$work/ansible/cluster.secret"
-play() {
-  LC_ALL=C.UTF-8 ANSIBLE_HOME=$work/ansible-home ANSIBLE_SSH_EXECUTABLE=$work/ssh ANSIBLE_PIPELINING=true \
-    ANSIBLE_SSH_TRANSFER_METHOD=piped ANSIBLE_PYTHON_INTERPRETER=/usr/bin/python3 \
-    ansible-playbook --user root --inventory "$work/ansible/inventory.yml" "$work/ansible/leasehold.yml" "$@" \
-    </dev/null >"$work/ansible.out" 2>&1
-}
-play
+deploy
 until_true on dhcp-a leasehold cluster can-stop
-address=$(lease client)
-[[ $address == 192.0.2.1?? ]]
+clients_get_leases
+metrics_are_served "$controller"
 on dhcp-a grep -qx "create = false" /etc/leasehold/member.toml
 
-[ -n "${LEASEHOLD_LONG:-}" ] || exit 0
-
-check "Ansible: a second run changes nothing"
-play
-[ "$(grep -c "changed=0 " "$work/ansible.out")" = 3 ]
-
-check "Ansible: a reinstalled first server joins the old cluster"
-on dhcp-a systemctl stop leasehold
-on dhcp-a sh -c 'rm -r /var/lib/leasehold/* /etc/leasehold/member.toml'
-play
-until_true on dhcp-a leasehold cluster can-stop
-on dhcp-a leasehold lease list | grep -q "$address"
-
-check "Ansible: an upgrade stops if it is not safe"
-dpkg-deb --raw-extract "$work/ansible/leasehold.deb" "$work/next"
-sed -i 's/^Version: .*/&+next/' "$work/next/DEBIAN/control"
-dpkg-deb --root-owner-group -Zzstd -z1 --build "$work/next" "$work/ansible/leasehold.deb" >/dev/null
-is_upgraded() { on "$1" dpkg-query --show leasehold | grep -q next; }
-on dhcp-a leasehold cluster drain dhcp-b
-if play --extra-vars leasehold_wait=1s; then false; fi
-grep -q "it is not safe to stop dhcp-a" "$work/ansible.out"
-if is_upgraded dhcp-a; then false; fi
-on dhcp-a leasehold cluster undrain dhcp-b
-
-check "Ansible: clients are served throughout a rolling upgrade"
-play &
-playing=$!
-while kill -0 $playing 2>/dev/null; do
-  [ "$(lease client)" = "$address" ]
-  sleep 1
-done
-wait $playing
-for name in "${members[@]}"; do is_upgraded "$name"; done
+check "Ansible: an inventory of release 0.3.0 gives the same member.toml"
+control "ansible dhcp-a --inventory '$here/deployment/released-inventory.yml' --extra-vars may_create=false \
+  --module-name template --args 'src=member.toml.j2 dest=/exchange/member.toml'"
+diff "$here/deployment/released-member.toml" "$work/dhcp-a/member.toml"
 
 echo "examples: all checks passed"

@@ -85,11 +85,23 @@ in_cgroup() {
   done
   exec "${@:2}"
 }
+# Gives a machine an empty disk, which keeps its files across boots. Other machines keep them in memory.
+new_disk() {
+  rm -rf "$work/$1.disk"
+  mkdir -p "$work/$1.disk"/{upper,work,root}
+}
 # Starts a machine, and waits until systemd has started it.
 boot() {
-  mkdir "$work/$1"
-  in_cgroup "$1" systemd-nspawn --quiet --register=no --keep-unit --boot --directory="$tree" --volatile=overlay \
-    --hostname="dhcp-$1" --network-namespace-path="/run/netns/$lab-$1" --capability=CAP_NET_ADMIN \
+  local disk=$work/$1.disk mount=() root=(--directory="$tree" --volatile=overlay)
+  if [ -d "$disk" ]; then
+    # The mount disappears with its namespace, however the machine ends.
+    mount=(unshare --mount sh -c 'mount -t overlay -o "$1" overlay "$2" && shift 2 && exec "$@"' -
+      "lowerdir=$tree,upperdir=$disk/upper,workdir=$disk/work" "$disk/root")
+    root=(--directory="$disk/root" --machine="$lab-$1" --link-journal=no --resolv-conf=off)
+  fi
+  mkdir -p "$work/$1"
+  in_cgroup "$1" "${mount[@]}" systemd-nspawn --quiet --register=no --keep-unit --boot "${root[@]}" \
+    --hostname="dhcp-${1#dhcp-}" --network-namespace-path="/run/netns/$lab-$1" --capability=CAP_NET_ADMIN \
     --bind-ro="$packages:/packages" --bind="$work/$1:/exchange" </dev/null >"$work/$1.out" 2>&1 &
   local nspawn=$!
   for _ in {1..600}; do
@@ -104,6 +116,16 @@ boot() {
     sleep 0.2
   done
   return 1
+}
+# halt NAME SIGNAL: stops a machine. RTMIN+4 makes systemd shut down; KILL is a power failure.
+halt() {
+  local leader nspawn
+  leader=$(cat "$work/$1.leader")
+  nspawn=$(($(ps -o ppid= -p "$leader")))
+  kill -s "$2" "$leader"
+  wait $nspawn || true
+  rm "$work/$1.leader"
+  for cgroup in "${cgroups[@]}"; do [ ! -d "$cgroup/$lab/$1" ] || until_true find "$cgroup/$lab/$1" -type d -delete; done
 }
 # Writes the files of the container image into a new folder.
 unpack_image() {

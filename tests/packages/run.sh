@@ -6,7 +6,7 @@
 #   PART      the checks in QEMU, as for tests/machines/run.sh; default: all
 # Environment:
 #   LOAD_BIN        the program `leasehold-load`
-#   LEASEHOLD_LONG  if set, adds lintian and the playbook's later runs, and compresses as a release does
+#   LEASEHOLD_LONG  if set, adds lintian and the tests in deployment/, and compresses as a release does
 # Needs root, or sudo without a password.
 set -euo pipefail
 programs=$(realpath "${1:?name the folder with the programs}")
@@ -45,6 +45,12 @@ fi
   check "the units with each kind of admin port" "${as_root[@]}" tests/packages/units.sh "$packages"
   check "the Compose file and the playbook" "${as_root[@]}" tests/packages/examples.sh "$packages"
   check "the commands of the manual" "${as_root[@]}" tests/packages/pages.sh "$packages"
+  [ -n "${LEASEHOLD_LONG:-}" ] || exit 0
+  deployment=tests/packages/deployment
+  check "a deployment's life with the cluster's CA" "${as_root[@]}" $deployment/lifecycle.sh "$packages" cluster
+  check "a deployment's life with custom certificates" "${as_root[@]}" $deployment/lifecycle.sh "$packages" custom
+  check "the playbook with lost and removed members" "${as_root[@]}" $deployment/membership.sh "$packages"
+  check "a deployment without Ansible" "${as_root[@]}" $deployment/static.sh "$packages"
 ) >"$work/containers.log" &
 containers=$!
 [ -z "${LEASEHOLD_LONG:-}" ] || wait "$containers"
