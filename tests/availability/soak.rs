@@ -89,6 +89,8 @@ struct Soak {
     network: Network,
     /// True if the backup is of the present members.
     has_backup: bool,
+    /// True once leases may have been lost, which servers report for the longest lease time.
+    has_lost_data: bool,
     /// Recoveries begin at this time.
     recoveries_from: Instant,
     /// The most resident octets of a member, once the first ones are warm.
@@ -129,6 +131,7 @@ pub(crate) fn play() -> Result<()> {
         releases,
         network,
         has_backup: false,
+        has_lost_data: false,
         recoveries_from: Instant::now() + duration * 2 / 3,
         resident_max: None,
     };

@@ -122,6 +122,7 @@ impl Soak {
         let restored = self.server().id as usize - 1;
         self.note(&format!("m{} restores the backup", restored + 1));
         self.stage.cluster.members.iter_mut().try_for_each(|member| member.kill())?;
+        self.has_lost_data = true;
         self.wipe(restored)?;
         let backup = self.backup_arguments();
         let member = &mut self.stage.cluster.members[restored];
@@ -164,7 +165,8 @@ impl Soak {
     }
 
     /// Ends the waits, which would last longer than the soak. No promise is unknown by now.
-    fn resume(&self, place: usize) -> Result<()> {
+    fn resume(&mut self, place: usize) -> Result<()> {
+        self.has_lost_data = true;
         let server = &self.stage.cluster.members[place];
         wait::success(|| server.succeed(&["cluster", "resume", "--yes"]).map(drop))
     }

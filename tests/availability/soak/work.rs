@@ -146,7 +146,7 @@ impl Soak {
                 // After a loss of data, a server lists only its leases, and says that it may lack some.
                 let last = messages.last().and_then(status);
                 let least = match last {
-                    Some((QUERY_TERMINATED, _)) => 1,
+                    Some((QUERY_TERMINATED, _)) if self.has_lost_data => 1,
                     _ => 48 * 256,
                 };
                 ensure!(
