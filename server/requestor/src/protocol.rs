@@ -190,6 +190,11 @@ pub trait Reconcile: Clone + Debug + Send + Sync + 'static {
     /// True if both records report the same.
     fn agrees_with(&self, other: &Self) -> bool;
 
+    /// True if both records describe one state, each from the view of its server.
+    fn complements(&self, _other: &Self) -> bool {
+        false
+    }
+
     /// Returns `Less` if the other record is better, and never `Equal`.
     fn compare(&self, other: &Self) -> (Ordering, Reason);
 

@@ -88,6 +88,8 @@ pub struct BestRecord<R = Record> {
     pub best: R,
     /// The reason why it is better than a different record. The strongest one if there are several.
     pub reason: Option<Reason>,
+    /// True if a server has contradicted another.
+    is_disputed: bool,
     /// One bit for each server that reports the same as the best record.
     agreeing: u64,
     /// The other records, if they are kept.
@@ -105,9 +107,9 @@ impl<R: Reconcile> BestRecord<R> {
         &self.losers
     }
 
-    /// True if servers reported different things.
+    /// True if servers reported things that cannot both be true.
     pub fn is_disputed(&self) -> bool {
-        self.reason.is_some()
+        self.is_disputed
     }
 }
 
@@ -159,7 +161,13 @@ impl<R: Reconcile> Reconciler<R> {
             None => {
                 self.lengths.extend(record.prefix_len());
                 let agreeing = bit(record.server());
-                let known = BestRecord { best: record, reason: None, agreeing, losers: Vec::new() };
+                let known = BestRecord {
+                    best: record,
+                    reason: None,
+                    is_disputed: false,
+                    agreeing,
+                    losers: Vec::new(),
+                };
                 self.known.insert(key, known);
                 RecordEffect::First
             }
@@ -236,6 +244,7 @@ impl<R: Reconcile> BestRecord<R> {
     fn merge(&mut self, record: R, keep_losers: bool) -> RecordEffect {
         self.losers.retain(|loser| loser.record.server() != record.server());
         let agrees = self.best.agrees_with(&record);
+        let contradicts = !agrees && !self.best.complements(&record);
         let (better, reason) = match self.best.compare(&record) {
             (Ordering::Less, reason) => (true, reason),
             (_, reason) => (false, reason),
@@ -269,6 +278,7 @@ impl<R: Reconcile> BestRecord<R> {
         if same_server {
             return merged;
         }
+        self.is_disputed |= contradicts;
         if !agrees {
             self.reason = Some(self.reason.map_or(reason, |before| before.min(reason)));
         }

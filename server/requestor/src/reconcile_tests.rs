@@ -164,3 +164,18 @@ fn the_same_address_in_two_vpns_is_two_addresses() {
     assert_eq!(known.add(record(1, active().with(221, [0, b'a']))), RecordEffect::Same);
     assert_eq!((known.len(), known.iter().count()), (3, 3));
 }
+
+#[test]
+fn a_free_address_is_not_disputed_between_its_owner_and_the_other_server() {
+    let (available, active, remote) = (1, 2, 7);
+    for (state, is_disputed) in [(available, false), (active, true)] {
+        let mut known = Reconciler::new(false);
+        for (server, state) in [(0, remote), (1, state)] {
+            known.add(record(
+                server,
+                ServerMessage::new(11, 1).about([10, 0, 0, 1]).with(156, [state]),
+            ));
+        }
+        assert_eq!(known.get([10, 0, 0, 1].into()).expect("known").is_disputed(), is_disputed);
+    }
+}

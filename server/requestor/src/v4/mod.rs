@@ -217,6 +217,13 @@ impl Reconcile for Record {
         Record::agrees_with(self, other)
     }
 
+    // [B-41] A free address is AVAILABLE at its owner, and REMOTE at the other servers.
+    fn complements(&self, other: &Record) -> bool {
+        let states = [self.state, other.state];
+        let free = [server_wire::DhcpState::Available, server_wire::DhcpState::Remote];
+        free.into_iter().all(|state| states.contains(&crate::answer::RecordState::Reported(state)))
+    }
+
     fn compare(&self, other: &Record) -> (Ordering, Reason) {
         reconcile::better(self, other)
     }
