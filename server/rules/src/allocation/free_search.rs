@@ -27,7 +27,10 @@ pub(crate) fn is_available<V: LedgerView>(
     match owned && (view.globals().gives_away(me.id) || leaves()) {
         // While a range moves, only addresses that were offered before are still promised.
         true => offers.client_of(address, now) == Some(client),
-        false => !offers.is_offered_to_another(address, client, now),
+        false => {
+            !offers.is_offered_to_another(address, client, now)
+                || offers.predates_reservation(address, view)
+        }
     }
 }
 

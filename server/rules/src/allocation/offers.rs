@@ -18,9 +18,12 @@ use crate::allocation::uncommitted::Uncommitted;
 use crate::limits::{OFFER_SECONDS, OFFERS_MAX, OFFERS_PER_CIRCUIT_MAX};
 use crate::sightings::Sightings;
 use crate::v6::{Infrastructure, Reconfigures};
-use replication_ledger::{ClientKey, Timestamp, VpnAddress, VpnNumber, VpnRange, stable_hash_64};
+use replication_ledger::{
+    ClientKey, LedgerView, Reserved, Timestamp, VpnAddress, VpnNumber, VpnRange, stable_hash_64,
+};
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, VecDeque};
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::net::Ipv4Addr;
 
 /// The time after which a proposal is either in the ledger or given up.
@@ -95,8 +98,16 @@ struct Offer {
     /// The offer after this one on its circuit.
     newer: Option<VpnAddress>,
     probe: ProbeState,
+    /// Identifies the reservation that the address had when it was offered; 0 for none.
+    reservation: u64,
     /// If its lease has been proposed, the time by which that is committed or given up.
     accepted_until: Option<Timestamp>,
+}
+
+/// Returns a hash of the identifiers for which the address is reserved, or 0 if it is not reserved.
+fn reservation_of(address: VpnAddress, view: &impl LedgerView) -> u64 {
+    let hasher = BuildHasherDefault::<DefaultHasher>::default();
+    Reserved::of(view, address).map_or(0, |reserved| hasher.hash_one(reserved.keys()) | 1)
 }
 
 /// The offers of one circuit. They are linked to each other, so a circuit needs no allocation.
@@ -241,6 +252,21 @@ impl Offers {
         now: Timestamp,
     ) -> bool {
         self.client_of(address, now).is_some_and(|other| other != client)
+    }
+
+    /// Records that the offer of this address was made under its present reservation.
+    pub(crate) fn note_reservation(&mut self, address: VpnAddress, view: &impl LedgerView) {
+        if let Some(offer) = self.by_address.get_mut(&address) {
+            offer.reservation = reservation_of(address, view);
+        }
+    }
+
+    /// True if the address has been reserved, or reserved for other clients, since it was offered.
+    /// Such an offer can no longer be accepted, so it must not keep the address from its new client.
+    pub(crate) fn predates_reservation(&self, address: VpnAddress, view: &impl LedgerView) -> bool {
+        let present = reservation_of(address, view);
+        present != 0
+            && self.by_address.get(&address).is_some_and(|offer| offer.reservation != present)
     }
 
     /// True if the client has found another host at this address, which is in no quarantine.
@@ -441,6 +467,7 @@ impl Offers {
             older,
             newer: None,
             probe: ProbeState::NotMade,
+            reservation: 0,
             accepted_until: None,
         };
         self.by_address.insert(address, offer);

@@ -108,6 +108,7 @@ pub fn quarantine<V: LedgerView>(
     let stranger = ClientKey::stranger_at(address);
     // The address is kept until the ledger has the commands.
     offers.insert(address, &stranger, CircuitKey::NONE, context.now);
+    offers.note_reservation(address, context.view);
     if context.view.binding(address).is_some_and(|b| b.state == BindingState::Active) {
         return Vec::new();
     }

@@ -58,6 +58,9 @@ pub(super) fn bootp<'m, V: LedgerView>(
     }
     let circuit = admission::circuit(subnet, request, &relay, context);
     offers.insert(address, &request.client, circuit, context.now);
+    if choice.reservation.is_some() {
+        offers.note_reservation(address, context.view);
+    }
     if let Some(probe) = probe::needed(&choice, false, request, context, offers)? {
         return Ok(Intent::Probe(probe));
     }

@@ -52,6 +52,9 @@ pub(super) fn discover<'m, V: LedgerView>(
     let parameters = Parameters::for_request(request, settings, subnet, reservation, address.ip);
     let circuit = admission::circuit(subnet, request, &relay, context);
     offers.insert(address, &request.client, circuit, context.now);
+    if choice.reservation.is_some() {
+        offers.note_reservation(address, context.view);
+    }
     if let Some(probe) = probe::needed(&choice, transfer.is_some(), request, context, offers)? {
         return Ok(Intent::Probe(probe));
     }

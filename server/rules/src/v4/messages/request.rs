@@ -202,6 +202,9 @@ fn select<'m, V: LedgerView>(
             None => offers.insert(address, &request.client, circuit, context.now),
             Some(_) => offers.accept_unoffered(address, &request.client, circuit, context.now),
         }
+        if choice.reservation.is_some() {
+            offers.note_reservation(address, context.view);
+        }
     }
     let grant = Grant {
         state: RequestState::Selecting,

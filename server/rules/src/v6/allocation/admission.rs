@@ -31,6 +31,9 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
             }
         }
         offers.insert(choice.key, &self.ia.client, circuit, self.context.now);
+        if choice.reservation.is_some() {
+            offers.note_reservation(choice.key, self.context.view);
+        }
         Ok(())
     }
 
