@@ -4,7 +4,7 @@ use crate::event::LogEvent;
 use crate::facts::Facts;
 use crate::limits;
 use crate::report::Peers;
-use replication_ledger::{Globals, MemberId, Timestamp};
+use replication_ledger::{Globals, MemberId, Session, Timestamp};
 use std::collections::BTreeSet;
 
 /// Alarms that were logged and are not over.
@@ -25,7 +25,9 @@ impl Alarms {
     ) -> Vec<LogEvent> {
         let mut news = Vec::new();
         for (member, known) in globals.members.iter().filter(|(_, known)| !known.removed) {
-            match (known.lost.is_some(), self.lost.contains(member)) {
+            // A new server counts as lost until its first session, which is no failure.
+            let is_lost = known.lost.is_some() && known.session != Session(0);
+            match (is_lost, self.lost.contains(member)) {
                 (true, false) => {
                     self.lost.insert(*member);
                     news.push(LogEvent::ContactLost(*member));

@@ -197,7 +197,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             if !matches!(error, ReplicationError::MemberIdUsed { .. }) {
                 tracing::warn!(event = "join_refused", reason = %error);
             } else {
-                tracing::info!(event = "join_refused", reason = %error);
+                tracing::debug!(event = "join_refused", reason = %error);
             }
         }
         Ok(encode_result(&admitted, |writer, admission| {

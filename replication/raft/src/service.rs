@@ -124,7 +124,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         if refusal != HandshakeRefusal::NotInitialized {
             tracing::warn!(event = "peer_refused", member, reason = %refusal);
         } else {
-            tracing::info!(event = "peer_refused", member, reason = %refusal);
+            tracing::debug!(event = "peer_refused", member, reason = %refusal);
         }
     }
 

@@ -223,7 +223,7 @@ impl Bootstrap {
                         if api.monitor.cluster().config_revision > 0 {
                             tracing::warn!(target: targets::SERVE, event = events::BOOTSTRAP_REFUSED, name, reason);
                         } else {
-                            tracing::info!(target: targets::SERVE, event = events::BOOTSTRAP_REFUSED, name, reason);
+                            tracing::debug!(target: targets::SERVE, event = events::BOOTSTRAP_REFUSED, name, reason);
                         }
                     }
                     Answer::Refused(reason)
