@@ -58,6 +58,49 @@ fn the_wiped_server_of_a_pair_waits_for_the_operator() -> Result<()> {
     Ok(())
 }
 
+#[test]
+fn a_successful_bootstrap_logs_no_warning_and_no_refusal() -> Result<()> {
+    let mut cluster = listed(Cluster::unformed(2, true)?)?;
+    cluster.members.iter_mut().try_for_each(MemberProcess::start)?;
+    formed(&cluster)?;
+    let log = String::from_iter(cluster.members.iter().map(MemberProcess::log));
+    let is_alarming =
+        |line: &&str| ["WARN", "ERROR", "_refused"].iter().any(|word| line.contains(word));
+    assert_eq!(Vec::from_iter(log.lines().filter(is_alarming)), [""; 0]);
+    Ok(())
+}
+
+#[test]
+fn after_a_restore_empty_members_join_unless_an_operator_has_removed_them() -> Result<()> {
+    let mut cluster = listed(Cluster::unformed(3, true)?)?;
+    cluster.members.iter_mut().try_for_each(MemberProcess::start)?;
+    let id = formed(&cluster)?;
+    wait::success(|| cluster.members[0].succeed(&["cluster", "remove", "m3", "--yes"]).map(drop))?;
+    let file = cluster.folder().join("backup").display().to_string();
+    cluster.members[0].succeed(&["cluster", "backup", &file, "--no-password"])?;
+    let checked = cluster.members[0].command(&["cluster", "restore", &file, "--check"])?;
+    let notes = String::from_utf8(checked.stderr)?;
+    assert_eq!(notes, "note: m3 was removed from the cluster before this backup was taken\n");
+    for member in &mut cluster.members {
+        member.kill()?;
+        fs::remove_dir_all(member.data_dir())?;
+    }
+    // The first listed server is empty and may create a cluster, but must join instead.
+    let config = cluster.members[1].config_path().display().to_string();
+    cluster.members[1].succeed(&["cluster", "restore", &file, "--config", &config, "--yes"])?;
+    cluster.members.iter_mut().try_for_each(MemberProcess::start)?;
+    let removed = cluster.members.remove(2);
+    assert_eq!(formed(&cluster)?, id);
+    waits_because(&removed, &["m3 was removed"])?;
+
+    // A script that still joins the members itself succeeds.
+    let token = cluster.members[1].succeed(&["cluster", "token"])?;
+    ensure!(cluster.members[0].join(cluster.members[1].addresses.peer, &token)?.status.success());
+    wait::success(|| cluster.members[1].succeed(&["cluster", "remove", "m4", "--yes"]).map(drop))?;
+    wipe(&mut cluster.members[2])?;
+    waits_because(&cluster.members[2], &["m4 was removed"])
+}
+
 /// Kills and pauses members during the bootstrap, and then wipes one.
 fn disturbed_bootstrap(seed: u64) -> Result<()> {
     let (mut cluster, mut random) = (listed(Cluster::unformed(2, true)?)?, Random::new(seed));

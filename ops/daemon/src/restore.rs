@@ -139,6 +139,7 @@ fn create(
     if let Some(written) = config.written_id.filter(|written| *written != config.id) {
         new_id::add_former(&parts, written).map_err(failed)?;
     }
+    let listed = config.bootstrap.iter().flat_map(|bootstrap| &bootstrap.members);
     let restoration = Restoration {
         transport: Arc::new(pem::peer_transport(config, directory.path())?),
         cluster_key: ClusterKey::draw(&SystemClock).map_err(failed)?,
@@ -150,6 +151,7 @@ fn create(
         lease_seconds_max,
         renew_known,
         resume,
+        invited: listed.map(|member| member.name.clone()).collect(),
         draw: SystemClock.draw().map_err(failed)?,
     };
     let restored = fill(directory.path(), &restoration);

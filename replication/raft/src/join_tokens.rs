@@ -36,7 +36,7 @@ fn hash_of(secret: u128) -> Fingerprint {
 }
 
 /// An invitation is kept like a token. No secret has its hash, because that is of a longer text.
-fn hash_of_invitation(name: &str) -> Fingerprint {
+pub(crate) fn hash_of_invitation(name: &str) -> Fingerprint {
     Fingerprint(Sha256::digest(format!("invitation of the member {name}")).into())
 }
 

@@ -14,6 +14,11 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
     /// # Errors
     /// If there is no such member, it is the last server or voter, or no quorum answers.
     pub async fn remove(&self, member: MemberId) -> Result<(), ReplicationError> {
+        // An invitation that the member's join has not ended would let it return.
+        let name = self.view().globals().members.get(&member).map(|known| known.name.clone());
+        if let Some(name) = name.filter(|_| self.mode().commits()) {
+            self.context.end_invitation(&name).await;
+        }
         self.context.ask_leader(LeaderRequest::Remove(member)).await
     }
 

@@ -67,6 +67,8 @@ pub struct Restoration {
     pub renew_known: bool,
     /// True if the waits end at once, as by `cluster resume`.
     pub resume: bool,
+    /// The names that may join again without a token, if they are members in the backup.
+    pub invited: Vec<String>,
     /// A random number that identifies the new epoch.
     pub draw: u128,
     /// The keys of the member. It gets the certificate authority of the cluster.

@@ -7,6 +7,7 @@ use crate::consensus::state_machine::StateMachineStore;
 use crate::consensus::types::{CommittedLeaderId, LogId, MemberAddress, Vote};
 use crate::context::stopped;
 use crate::error::{ClusterId, ReplicationError, TransportError};
+use crate::join_tokens::hash_of_invitation;
 use crate::marks::{self, FORMER, FormerMembers, NOTICE};
 use crate::peers::credentials::Credentials;
 use crate::peers::identity::{
@@ -18,8 +19,8 @@ use crate::recovery::restore::{ClusterKeys, Restoration, Restored};
 use crate::recovery::restore_notice::Notice;
 use bytes::Bytes;
 use replication_ledger::{
-    Batch, Command, LedgerView, LossyRecovery, MemberId, Outcome, PartnerDown, Proposal, Role,
-    Session, WallClock, ipv6_wait, lease_seconds_max,
+    Batch, Command, JoinTokens, LedgerView, LossyRecovery, MemberId, Outcome, PartnerDown,
+    Proposal, Role, Session, WallClock, ipv6_wait, lease_seconds_max,
 };
 use replication_member::plan_assertion;
 use storage::{CommittedEntry, EntryContent, LogStore, StorageError, encoding};
@@ -28,6 +29,10 @@ use tokio::sync::oneshot;
 /// A restore raises the epoch by so much that it outranks every partner-down since its backup.
 // [AV-E3]
 const RESTORE_EPOCH_STEP: u64 = 1_000;
+
+/// The time for which members of the backup may join without a token. Lost machines may take
+/// weeks to replace.
+const INVITATION_SECONDS: u32 = 30 * 24 * 3600;
 
 /// The cluster that a restored ledger comes from.
 pub(super) struct Predecessor {
@@ -61,7 +66,9 @@ pub(super) fn begin_epoch(
     let Predecessor { cluster, ref keys, is_complete, epoch_step } = *predecessor;
     let (member, former) = (restoration.member, former_members(store)?);
     let epoch = store.view().globals().epoch.saturating_add(epoch_step);
-    let last = Entries::after(store)?.apply_recovery(store, restoration, epoch, is_complete)?;
+    let mut entries = Entries::after(store)?;
+    entries.apply_recovery(store, restoration, epoch, is_complete)?;
+    entries.invite(store, restoration, &former)?;
     store.flush()?;
     let globals = store.view().globals().clone();
     let lineage = Lineage { cluster, epoch: globals.epoch, draw: restoration.draw };
@@ -78,7 +85,7 @@ pub(super) fn begin_epoch(
         (FORMER, marks::encode(&former)),
         (NOTICE, notice),
     ];
-    begin_log(log, member, marks, last)?;
+    begin_log(log, member, marks, entries.last)?;
     let wait_until = globals
         .assertion
         .map_or(restoration.now, |assertion| globals.log_time.to_wall(assertion.wait_until));
@@ -103,14 +110,14 @@ impl Entries {
         Ok(Entries { last: LogId::new(leader, last.index) })
     }
 
-    /// Applies the entries that begin the new epoch. Returns the id of the last one.
+    /// Applies the entries that begin the new epoch.
     fn apply_recovery(
-        mut self,
+        &mut self,
         store: &impl StateMachineStore,
         restoration: &Restoration,
         epoch: u64,
         is_complete: bool,
-    ) -> Result<LogId, ReplicationError> {
+    ) -> Result<(), ReplicationError> {
         let Restoration { member, name, address, server_identifier, .. } = restoration;
         // Former members have other entries after this one, and hand over what they promised there.
         let known_index = self.last.index;
@@ -142,7 +149,28 @@ impl Entries {
             self.apply(store, restoration, Command::RaiseVersion { version })?;
             self.apply(store, restoration, Command::Resume { base_index: self.last.index })?;
         }
-        Ok(self.last)
+        Ok(())
+    }
+
+    /// Invites the members that only the restore has removed. Those that an operator removed are
+    /// not in `former`.
+    fn invite(
+        &mut self,
+        store: &impl StateMachineStore,
+        restoration: &Restoration,
+        former: &FormerMembers,
+    ) -> Result<(), ReplicationError> {
+        if store.view().globals().version < JoinTokens::SINCE {
+            return Ok(());
+        }
+        let until = store.view().globals().log_time.at.plus_seconds(INVITATION_SECONDS);
+        for MemberAddress { name, .. } in former.values() {
+            if *name != restoration.name && restoration.invited.contains(name) {
+                let hash = hash_of_invitation(name);
+                self.apply(store, restoration, Command::AddJoinToken { hash, until })?;
+            }
+        }
+        Ok(())
     }
 
     pub(super) fn apply(

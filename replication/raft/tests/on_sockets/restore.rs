@@ -27,6 +27,7 @@ fn restoration(member: u64, renew_known: bool) -> Restoration {
         lease_seconds_max: 7200,
         renew_known,
         resume: false,
+        invited: Vec::new(),
         draw: 77,
     }
 }

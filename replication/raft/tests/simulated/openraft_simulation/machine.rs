@@ -159,6 +159,7 @@ impl Machine {
             lease_seconds_max: 0,
             renew_known: false,
             resume: false,
+            invited: Vec::new(),
             draw: around.entropy.draw().expect("counts"),
             transport: Arc::new(transport),
             cluster_key: ClusterKey::draw(&*around.entropy).expect("counts"),

@@ -24,9 +24,11 @@ use ops_api::cluster::{
 };
 use ops_api::tokens::Permission::{Admin, Operate, Read};
 use replication_ledger::{Command, DrainPlan, MemberId, Outcome};
+use replication_member::Mode;
 use replication_raft::ReplicationError;
 use replication_raft::limits::JOIN_TOKEN_LIFETIME;
 use serde::Deserialize;
+use std::net::ToSocketAddrs;
 use utoipa::IntoParams;
 
 /// The query parameters.
@@ -191,6 +193,9 @@ async fn join(
     Extension(caller): Extension<CallerName>,
     Body(join): Body<Join>,
 ) -> Result<Json<Joined>, ApiError> {
+    if has_joined_automatically(&api, &join.peer).await {
+        return Ok(Json(Joined { cluster: api.monitor.cluster(), handed_over: None }));
+    }
     let handed_over = api.backend.join(join.peer.clone(), join.token).await?;
     let peer = join.peer;
     tracing::info!(
@@ -201,6 +206,24 @@ async fn join(
     let handed_over = handed_over
         .map(|handed| HandedOver { records: handed.records, conflicts: handed.conflicts });
     Ok(Json(Joined { cluster, handed_over }))
+}
+
+/// True if `[bootstrap]` has already brought this member into the cluster of `peer`. A script that
+/// joins members after a restore must still succeed then.
+async fn has_joined_automatically(api: &Api, peer: &str) -> bool {
+    let status = api.backend.status();
+    let is_out = matches!(status.mode, Mode::Silent(reason) if reason.permits_rejoin());
+    if api.bootstrap.is_none() || status.cluster.is_none() || is_out {
+        return false;
+    }
+    let peer = peer.to_owned();
+    crate::runtime::blocking(move || {
+        let resolve = |address: &str| address.to_socket_addrs().into_iter().flatten();
+        let wanted = Vec::from_iter(resolve(&peer));
+        let others = status.members.iter().filter(|member| member.id != status.me);
+        others.flat_map(|member| resolve(&member.address)).any(|known| wanted.contains(&known))
+    })
+    .await
 }
 
 async fn transfer(
