@@ -95,7 +95,7 @@ fn an_added_name_needs_the_new_authority_and_old_names_do_not() -> Result<()> {
         fs::rename(folder.join("ca.pem"), folder.join(old))?;
     }
     let add = |name| cluster.members[0].succeed(&["cluster", "certificates", "--add-name", name]);
-    ensure!(add("192.0.2.0/24").is_err() && add(NAME)?.contains(NAME));
+    ensure!(add("0.0.0.0/0").is_err() && add(NAME)?.contains(NAME));
     ensure!(add(NAME)?.starts_with("unchanged"));
     for (member, old) in others {
         wait::until("the added name", wait::TIMEOUT, || {

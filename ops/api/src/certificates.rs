@@ -29,12 +29,13 @@ pub struct Certificate {
 /// The DNS names that were added to the name constraints of the cluster's CA.
 pub const AUTHORITY_NAMES_PATH: &str = "/v1/cluster/authority/names";
 
-/// A request to add DNS names to the name constraints of the cluster CA.
+/// A request to add DNS names or networks to the name constraints of the cluster CA.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewAuthorityNames {
     /// The DNS names to add to the CA's name constraints. Adding a name that contains a dot, such
-    /// as `example.net`, also permits its subdomains.
+    /// as `example.net`, also permits its subdomains. IP addresses and networks are accepted once
+    /// all members run release 0.4.0.
     pub names: Vec<String>,
 }
 
@@ -42,7 +43,7 @@ pub struct NewAuthorityNames {
 /// created.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AuthorityNames {
-    /// The DNS names that have been added to the cluster CA's name constraints.
+    /// The DNS names, addresses and networks that have been added to the name constraints.
     pub added: Vec<String>,
     /// Any of this member's hostnames that its TLS certificate does not cover.
     pub lacking: Vec<String>,

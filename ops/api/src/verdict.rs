@@ -148,12 +148,14 @@ open_enum! {
         MemberReplaced = "member_replaced",
         /// Many IPv6 leases have changed their DUID.
         DuidChanges = "duid_changes",
+        /// An admin certificate does not cover the name or address of its member.
+        CertificateAddress = "certificate_address",
     }
 }
 
 impl ProblemKind {
     /// All kinds that this release knows.
-    pub const ALL: [ProblemKind; 35] = [
+    pub const ALL: [ProblemKind; 36] = [
         ProblemKind::NoCluster,
         ProblemKind::Isolated,
         ProblemKind::Silent,
@@ -189,5 +191,6 @@ impl ProblemKind {
         ProblemKind::AdminRefusals,
         ProblemKind::MemberReplaced,
         ProblemKind::DuidChanges,
+        ProblemKind::CertificateAddress,
     ];
 }

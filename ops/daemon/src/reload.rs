@@ -7,9 +7,9 @@ use crate::http::auth::token_store::TokenStore;
 use crate::process::{events, targets};
 use crate::tls::certificates::Certificates;
 use crate::tls::pem;
+use crate::tls::port_tls::PortTls;
 use ops_config::MemberConfig;
 use replication_raft::transport::tcp::TcpTransport;
-use rustls::ServerConfig;
 use server_net::LeasequeryTls;
 use std::sync::Arc;
 use tokio::signal::unix::Signal;
@@ -25,7 +25,7 @@ pub(crate) struct Reload {
     /// The certificates in use, with their ends.
     pub(crate) certificates: Certificates,
     /// The certificate of the admin port.
-    pub(crate) admin: watch::Sender<Option<Arc<ServerConfig>>>,
+    pub(crate) admin: watch::Sender<Option<PortTls>>,
     /// The certificate of the peer port.
     pub(crate) peer: TcpTransport,
     /// The certificate of the leasequery port.
@@ -72,7 +72,7 @@ impl Reload {
         // This comes last, because it may write a new secret, which must then be used.
         self.tokens.reload()?;
         if admin.is_some() {
-            self.admin.send_replace(admin);
+            self.admin.send_replace(admin.map(PortTls::from));
         }
         peer.iter().for_each(|renewed| self.peer.renew(renewed));
         self.leasequery.iter().zip(&renewed).for_each(|(tls, renewed)| tls.renew(renewed));

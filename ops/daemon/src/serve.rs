@@ -37,7 +37,7 @@ use crate::shared_records::exchange;
 use crate::shared_records::files::RecordFiles;
 use crate::tls::admin_certificate::AdminCertificateRenewal;
 use crate::tls::certificates::Certificates;
-use crate::tls::pem;
+use crate::tls::{member_addresses, pem};
 use crate::{dhcp, handover, history, restore};
 use futures_util::future::OptionFuture;
 use metrics_exporter_prometheus::PrometheusHandle;
@@ -121,7 +121,7 @@ pub async fn serve(
     let directory = DataDirectory::open_as(&config.data_dir, config.written_id)?;
     let config = config.with_id(directory.member());
     let transport = pem::peer_transport(&config, directory.path())?;
-    let (tls, tls_in_force) = watch::channel(admin_tls);
+    let (tls, tls_in_force) = watch::channel(admin_tls.map(Into::into));
     let renewal = AdminCertificateRenewal::new(&config, &transport, &certificates, &tls);
     renewal.renew(runtime::now().seconds())?;
     let local = open_local_socket(&config, directory.path())?;
@@ -231,8 +231,9 @@ pub async fn serve(
         tokio::spawn(watch_disk(config.data_dir.clone())),
         tokio::spawn(running.member.clone().follow_drain_plans()),
         tokio::spawn(names.run()),
-        tokio::spawn(certificates.warn(|| runtime::now().seconds() as i64)),
+        tokio::spawn(certificates.clone().warn(|| runtime::now().seconds() as i64)),
         tokio::spawn(reload.run(hangup)),
+        admin_runtime.spawn(member_addresses::watch(config.clone(), certificates.clone())),
         tokio::spawn(renewal.run(authority_names, || runtime::now().seconds())),
     ];
     let version = env!("CARGO_PKG_VERSION");

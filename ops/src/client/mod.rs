@@ -555,7 +555,7 @@ mod tests {
         let port = runtime.block_on(async {
             let socket = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a free port");
             let port = socket.local_addr().expect("it is bound").port();
-            let tls = tokio::sync::watch::channel(Some(config)).1;
+            let tls = tokio::sync::watch::channel(Some(config.into())).1;
             tokio::spawn(serve(socket, tls, 1, router, std::future::pending()));
             port
         });

@@ -47,6 +47,7 @@ pub(crate) enum Condition<'f> {
     AdminCallsRefused { calls: u64 },
     MemberReplaced,
     DuidsChange { leases: u64 },
+    UncoveredNames { names: &'f [String], is_custom: bool },
 }
 
 impl Condition<'_> {
@@ -72,6 +73,7 @@ impl Condition<'_> {
             | Condition::NoBackupYet
             | Condition::AdminCallsRefused { .. }
             | Condition::MemberReplaced
+            | Condition::UncoveredNames { .. }
             | Condition::DuidsChange { .. } => Effect::Harmless,
         }
     }
@@ -121,6 +123,8 @@ pub(crate) fn of(findings: &Findings) -> Vec<Condition<'_>> {
         has_overflowed,
         is_buffer_small,
         refused_reply,
+        uncovered_names,
+        has_custom_certificate,
         readings,
         // Clients cause these. `verdict::clients` reports them for the whole cluster.
         unserved: _,
@@ -156,6 +160,9 @@ pub(crate) fn of(findings: &Findings) -> Vec<Condition<'_>> {
             && unreachable_relays.iter().all(|relay| relay.address != *to)
     });
     all.extend(unexplained.map(|(to, error)| Condition::RefusedReply { to: *to, error }));
+    let uncovered =
+        Condition::UncoveredNames { names: uncovered_names, is_custom: *has_custom_certificate };
+    all.extend((!uncovered_names.is_empty()).then_some(uncovered));
     all.extend(readings.iter().flat_map(of_readings));
     all
 }

@@ -57,6 +57,12 @@ pub struct Findings {
     pub kerberos_library_error: Option<String>,
     /// It withholds its free addresses, because it has lost its journal.
     pub withholds_addresses: bool,
+    /// Its own name and addresses that its admin certificate does not cover.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub uncovered_names: Vec<String>,
+    /// That certificate is the operator's.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_custom_certificate: bool,
     /// The values of its metrics. Releases before 0.4.0 do not send them.
     pub readings: Option<Readings>,
 }

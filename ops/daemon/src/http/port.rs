@@ -7,6 +7,7 @@ use super::connections::{AdminConnection, AdminConnections, Admission, PLACES_PE
 use super::error::ApiError;
 use super::plain_http;
 use crate::process::descriptors::REFUSED_CONNECTIONS_MAX;
+use crate::tls::port_tls::PortTls;
 use axum::Router;
 use axum::body::Body;
 use futures_util::{StreamExt, stream};
@@ -16,7 +17,6 @@ use hyper::service::{Service, service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::server::graceful::{GracefulShutdown, Watcher};
 use hyper_util::service::TowerToHyperService;
-use rustls::ServerConfig;
 use std::collections::VecDeque;
 use std::convert::Infallible;
 use std::future::{Future, ready};
@@ -50,7 +50,7 @@ const BODY_GRACE: Duration = Duration::from_secs(5);
 const ACCEPT_RETRY: Duration = Duration::from_millis(50);
 
 /// The certificate and key for new connections. `None`: they do not use TLS.
-pub type TlsInForce = watch::Receiver<Option<Arc<ServerConfig>>>;
+pub type TlsInForce = watch::Receiver<Option<PortTls>>;
 
 /// The connection of a call.
 #[derive(Debug)]
@@ -205,7 +205,7 @@ pub(crate) async fn serve_local(
 
 async fn secure(
     stream: TcpStream,
-    tls: Option<Arc<ServerConfig>>,
+    tls: Option<PortTls>,
     service: TowerToHyperService<Router>,
     caller: Arc<CallerConnection>,
     watcher: Watcher,
@@ -216,7 +216,8 @@ async fn secure(
     if first != [HANDSHAKE_RECORD] {
         return timeout_at(deadline, redirect(stream)).await.unwrap_or_default();
     }
-    let handshake = TlsAcceptor::from(tls).accept(stream);
+    let Ok(local) = stream.local_addr() else { return };
+    let handshake = TlsAcceptor::from(tls.at(local.ip())).accept(stream);
     if let Ok(Ok(stream)) = timeout_at(deadline, handshake).await {
         answer_calls(stream, service, caller, watcher).await;
     }

@@ -91,8 +91,13 @@ impl Monitor {
     /// Measures this member.
     pub(crate) fn findings(&self) -> Findings {
         let running = &self.sources.running;
-        let mut findings =
-            Findings { readings: Some(self.meter.readings()), ..self.socket_findings() };
+        let (uncovered_names, has_custom_certificate) = self.sources.certificates.uncovered();
+        let mut findings = Findings {
+            readings: Some(self.meter.readings()),
+            uncovered_names,
+            has_custom_certificate,
+            ..self.socket_findings()
+        };
         let Some(path) = self.path.get() else { return findings };
         (findings.unserved, findings.ignored_offers) = clients(&path.recent, running);
         if let Some(recent6) = &path.recent6 {

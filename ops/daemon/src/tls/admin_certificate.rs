@@ -6,10 +6,11 @@
 
 use super::certificates::Certificates;
 use super::name_constraints::{self, Fitted};
-use super::{by_name, host_names, pem};
+use super::port_tls::PortTls;
+use super::{host_names, pem};
 use crate::error::{ServeError, chain};
 use crate::process::{events, targets};
-use ops_config::MemberConfig;
+use ops_config::{CaNames, MemberConfig};
 use replication_ledger::{Fingerprint, Role};
 use replication_raft::transport::Transport;
 use replication_raft::transport::tcp::TcpTransport;
@@ -50,7 +51,7 @@ struct Renewal {
     lacking: Vec<String>,
     last: Option<Issue>,
     certificates: Certificates,
-    tls: watch::Sender<Option<Arc<ServerConfig>>>,
+    tls: watch::Sender<Option<PortTls>>,
 }
 
 /// The names and the authority that a certificate was issued for.
@@ -78,7 +79,7 @@ impl AdminCertificateRenewal {
         config: &MemberConfig,
         transport: &TcpTransport,
         certificates: &Certificates,
-        tls: &watch::Sender<Option<Arc<ServerConfig>>>,
+        tls: &watch::Sender<Option<PortTls>>,
     ) -> AdminCertificateRenewal {
         let admin = &config.admin;
         let mut secured =
@@ -154,6 +155,7 @@ impl Renewal {
             self.second_listen.iter().flat_map(|ip| host_names::of_port(*ip, self.advertised)),
         );
         names.extend(self.advertised_name.clone());
+        names.extend(self.certificates.own_addresses().iter().map(IpAddr::to_string));
         let next = Issue {
             names,
             added: self.added.clone(),
@@ -165,12 +167,16 @@ impl Renewal {
         }
         let permitted = self.transport.authority_certificate();
         let permitted = permitted.and_then(|pem| name_constraints::of_authority(&pem));
-        let usual = self.fit(&next.names, permitted.clone());
-        let (mut issued, mut config) = self.issue(&usual, now)?;
-        let Fitted { names: usual_names, mut left_out, is_outside, .. } = usual;
+        let usual = self.fit(&next.names, permitted.clone(), self.is_witness);
+        let (mut issued, config) = self.issue(&usual, now)?;
+        let mut tls = PortTls::from(Arc::clone(&config));
+        let Fitted { names: usual_names, mut left_out, is_outside, own_authority } = usual;
         if let Some(added) = self.added.as_ref().filter(|added| !added.is_empty()) {
-            let permitted = permitted.map(|it| name_constraints::widened(it, added));
-            let wider = self.fit(&(&next.names | added), permitted.clone());
+            let added = CaNames::of(added.iter().cloned().collect());
+            let permitted = permitted.map(|known| name_constraints::widened(known, &added));
+            let names = next.names.iter().cloned().chain(added.domains).collect();
+            // Both certificates must have one issuer, because callers get a single CA.
+            let wider = self.fit(&names, permitted.clone(), own_authority.is_some());
             let (more, more_config) = self.issue(&wider, now)?;
             issued.authority = match permitted.filter(|_| wider.own_authority.is_none()) {
                 Some(permitted) => self.transport.reissue_authority(&permitted).map_err(failed)?,
@@ -180,11 +186,11 @@ impl Renewal {
                 names.iter().map(|name| name.to_ascii_lowercase()).collect()
             };
             let new_names = &lower(&wider.names) - &lower(&usual_names);
-            config = by_name::combine(&config, &more_config, new_names);
+            tls = PortTls::combine(&config, &more_config, &new_names, local_addresses(&new_names));
             left_out = wider.left_out;
         }
-        self.tls.send_replace(Some(config));
-        self.certificates.set_issued(&issued);
+        self.tls.send_replace(Some(tls));
+        self.certificates.set_issued(&issued, &left_out);
         self.last = Some(next);
         self.lacking.clone_from(&left_out);
         if self.added.is_none() {
@@ -224,13 +230,27 @@ impl Renewal {
         Ok((issued, config))
     }
 
-    fn fit(&self, names: &BTreeSet<String>, permitted: Option<PermittedNames>) -> Fitted {
+    fn fit(
+        &self,
+        names: &BTreeSet<String>,
+        permitted: Option<PermittedNames>,
+        uses_own_ca: bool,
+    ) -> Fitted {
         match permitted {
-            Some(permitted) => {
-                name_constraints::fit(names, self.address(), self.is_witness, permitted)
-            }
+            Some(permitted) => name_constraints::fit(names, self.address(), uses_own_ca, permitted),
             None => Fitted { names: names.iter().cloned().collect(), ..Fitted::default() },
         }
+    }
+}
+
+/// Returns the local addresses at which connections to the addresses among `names` arrive. Behind
+/// NAT, that may be any of them.
+fn local_addresses(names: &BTreeSet<String>) -> BTreeSet<IpAddr> {
+    let called: BTreeSet<IpAddr> = names.iter().flat_map(|name| name.parse()).collect();
+    let local = BTreeSet::from_iter(host_names::interface_addresses());
+    match called.is_subset(&local) {
+        true => called,
+        false => local.into_iter().filter(|address| !address.is_loopback()).collect(),
     }
 }
 
@@ -259,9 +279,10 @@ mod tests {
         let certificates = Certificates::default();
         let renewal = AdminCertificateRenewal::new(&config, &transport, &certificates, &tls);
         let renew = |now: u64| {
-            let before = in_force.borrow().clone();
+            let settings = || in_force.borrow().as_ref().map(|tls| tls.at([192, 0, 2, 1].into()));
+            let before = settings();
             renewal.renew(now).expect("the keys are good");
-            let after = in_force.borrow().clone();
+            let after = settings();
             match (before, after) {
                 (Some(before), Some(after)) => !Arc::ptr_eq(&before, &after),
                 (before, _) => before.is_none(),

@@ -6,8 +6,12 @@ use crate::process::{events, targets};
 use metrics::gauge;
 use ops_config::{MemberConfig, TlsFiles};
 use replication_raft::AdminCertificate;
-use rustls::pki_types::CertificateDer;
+use rustls::client::verify_server_name;
 use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, ServerName};
+use rustls::server::ParsedCertificate;
+use std::collections::BTreeSet;
+use std::net::IpAddr;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -50,6 +54,13 @@ struct InForce {
     issued: Option<PortCertificate>,
     /// The authority that has signed `issued`, as a PEM text.
     authority: Option<String>,
+    /// The names and addresses of `issued` that the member has left out.
+    left_out: Vec<String>,
+    /// The admin certificate that member.toml names, without its chain.
+    configured_admin: Option<CertificateDer<'static>>,
+    /// The DNS name and the addresses at which other machines reach the admin port.
+    own_name: Option<String>,
+    own_addresses: BTreeSet<IpAddr>,
 }
 
 impl Certificates {
@@ -65,15 +76,46 @@ impl Certificates {
         });
         let configured: Vec<PortCertificate> = certificates.collect();
         configured.iter().for_each(PortCertificate::show_end);
-        self.lock().configured = configured;
+        let admin =
+            admin.tls.as_ref().and_then(|files| pem::certificate_in_use(&files.certificate));
+        let mut in_force = self.lock();
+        in_force.configured = configured;
+        in_force.configured_admin =
+            admin.and_then(|pem| CertificateDer::from_pem_slice(pem.as_bytes()).ok());
+    }
+
+    pub(super) fn set_reached_at(&self, name: Option<String>, addresses: BTreeSet<IpAddr>) {
+        let mut in_force = self.lock();
+        (in_force.own_name, in_force.own_addresses) = (name, addresses);
+    }
+
+    pub(super) fn own_addresses(&self) -> BTreeSet<IpAddr> {
+        self.lock().own_addresses.clone()
+    }
+
+    /// Returns the member's own name and addresses that its admin certificate does not cover, and
+    /// true if that is a certificate of the operator.
+    pub(crate) fn uncovered(&self) -> (Vec<String>, bool) {
+        let in_force = self.lock();
+        let addresses = in_force.own_addresses.iter().map(IpAddr::to_string);
+        let own = in_force.own_name.iter().cloned().chain(addresses);
+        match &in_force.configured_admin {
+            None => (own.filter(|name| in_force.left_out.contains(name)).collect(), false),
+            // Public CAs rarely certify addresses, so the member's DNS name is enough.
+            Some(admin) if in_force.own_name.iter().any(|name| covers(admin, name)) => {
+                (Vec::new(), true)
+            }
+            Some(admin) => (own.filter(|name| !covers(admin, name)).collect(), true),
+        }
     }
 
     /// Records a certificate that the member has issued.
-    pub(crate) fn set_issued(&self, issued: &AdminCertificate) {
+    pub(crate) fn set_issued(&self, issued: &AdminCertificate, left_out: &[String]) {
         let certificate = PortCertificate::from_pem("admin", None, issued.certificate.as_bytes());
         certificate.iter().for_each(PortCertificate::show_end);
         let mut in_force = self.lock();
         in_force.issued = certificate;
+        in_force.left_out = left_out.to_vec();
         in_force.authority = Some(issued.authority.clone());
     }
 
@@ -133,6 +175,12 @@ pub(crate) fn is_authority(certificate: &CertificateDer<'_>) -> bool {
     parse(certificate).is_some_and(|certificate| certificate.is_ca())
 }
 
+/// True if a caller that connects to this name or address accepts the certificate's names.
+fn covers(certificate: &CertificateDer<'_>, name: &str) -> bool {
+    let parsed = ParsedCertificate::try_from(certificate).ok().zip(ServerName::try_from(name).ok());
+    parsed.is_some_and(|(certificate, name)| verify_server_name(&certificate, &name).is_ok())
+}
+
 fn parse<'c>(certificate: &'c CertificateDer<'_>) -> Option<X509Certificate<'c>> {
     parse_x509_certificate(certificate).ok().map(|(_, certificate)| certificate)
 }
@@ -145,6 +193,22 @@ pub fn date(seconds: i64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_custom_certificate_needs_the_name_of_its_member_or_else_the_addresses() {
+        let uncovered = |certified: &str, own_name: Option<&str>| {
+            let issued = rcgen::generate_simple_self_signed([certified.to_owned()]).expect("valid");
+            let certificates = Certificates::default();
+            certificates.lock().configured_admin = Some(issued.cert.der().clone());
+            certificates
+                .set_reached_at(own_name.map(str::to_owned), [[192, 0, 2, 1].into()].into());
+            certificates.uncovered().0.join(" ")
+        };
+        assert_eq!(uncovered("*.example.net", Some("a.example.net")), "");
+        assert_eq!(uncovered("192.0.2.1", None), "");
+        assert_eq!(uncovered("a.example.net", None), "192.0.2.1");
+        assert_eq!(uncovered("b.example.net", Some("a.example.net")), "a.example.net 192.0.2.1");
+    }
 
     #[test]
     fn the_first_end_of_a_chain_counts() {

@@ -36,16 +36,31 @@ fn host_names(host: &str, hosts: &str) -> BTreeSet<String> {
     all.filter(|name| !name.is_empty() && name.is_ascii()).map(str::to_owned).collect()
 }
 
-fn interface_addresses() -> impl Iterator<Item = IpAddr> {
+pub(super) fn interface_addresses() -> impl Iterator<Item = IpAddr> {
+    interfaces().map(|(_, address)| address).take(ADDRESSES_MAX)
+}
+
+/// Returns the addresses of the interfaces that have one of these addresses.
+pub(super) fn addresses_beside(known: &BTreeSet<IpAddr>) -> BTreeSet<IpAddr> {
+    let all = Vec::from_iter(interfaces());
+    let has_known = all.iter().filter(|(_, address)| known.contains(address));
+    let names = BTreeSet::from_iter(has_known.map(|(name, _)| name));
+    let beside = all.iter().filter(|(name, _)| names.contains(name));
+    beside.map(|(_, address)| *address).take(ADDRESSES_MAX).collect()
+}
+
+/// Returns each address of this machine after the name of its interface.
+fn interfaces() -> impl Iterator<Item = (String, IpAddr)> {
     let addresses = getifaddrs().into_iter().flatten().filter_map(|line| {
         let address = line.address?;
         let v4 = address.as_sockaddr_in().map(|v4| IpAddr::V4(v4.ip()));
-        v4.or_else(|| address.as_sockaddr_in6().map(|v6| IpAddr::V6(v6.ip())))
+        let ip = v4.or_else(|| address.as_sockaddr_in6().map(|v6| IpAddr::V6(v6.ip())))?;
+        Some((line.interface_name, ip))
     });
     // Callers cannot use a link-local address without the name of an interface.
     let is_link_local =
         |address: &IpAddr| matches!(address, IpAddr::V6(v6) if v6.is_unicast_link_local());
-    addresses.filter(move |address| !is_link_local(address)).take(ADDRESSES_MAX)
+    addresses.filter(move |(_, address)| !is_link_local(address))
 }
 
 #[cfg(test)]

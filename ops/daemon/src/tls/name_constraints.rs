@@ -20,10 +20,10 @@ const PRIVATE: [&str; 5] =
     ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7"];
 
 /// Returns the constraints for a founder with these names and addresses. Later members probably are
-/// on the network of `advertised`, its address for them.
+/// on the networks of `links`, the addresses of the interfaces through which it reaches them.
 pub(super) fn of_founder(
     own: &BTreeSet<String>,
-    advertised: IpAddr,
+    links: &BTreeSet<IpAddr>,
     listed: &CaNames,
 ) -> PermittedNames {
     let parse = |networks: &[&str]| networks.iter().flat_map(|text| text.parse()).collect();
@@ -31,7 +31,8 @@ pub(super) fn of_founder(
     networks.extend(&listed.networks);
     if listed.networks.is_empty() {
         networks.extend(parse(&PRIVATE));
-        networks.extend(IpNet::new(advertised, if advertised.is_ipv4() { 24 } else { 64 }));
+        let around = |ip: &IpAddr| IpNet::new(*ip, if ip.is_ipv4() { 24 } else { 64 });
+        networks.extend(links.iter().flat_map(around));
     }
     networks.extend(own.iter().flat_map(|name| name.parse::<IpAddr>()).map(IpNet::from));
     // One malformed constraint would make callers refuse every certificate.
@@ -51,9 +52,11 @@ pub(super) fn of_founder(
     }
 }
 
-/// Returns the constraints with more DNS names. A name with a dot includes the names below it. One
-/// without does not, because it may also be a top-level domain.
-pub(super) fn widened(mut permitted: PermittedNames, added: &BTreeSet<String>) -> PermittedNames {
+/// Returns the constraints with more DNS names and networks. A name with a dot includes the names
+/// below it. One without does not, because it may also be a top-level domain.
+pub(super) fn widened(mut permitted: PermittedNames, added: &CaNames) -> PermittedNames {
+    permitted.networks.extend(added.networks.iter().map(IpNet::trunc));
+    let added = &added.domains;
     for name in added {
         permitted.excluded.retain(|suffix| !name.ends_with(suffix));
         if !permitted.permits(name) {
@@ -109,14 +112,14 @@ pub(super) struct Fitted {
 pub(super) fn fit(
     names: &BTreeSet<String>,
     address: IpAddr,
-    is_witness: bool,
+    uses_own_ca: bool,
     mut permitted: PermittedNames,
 ) -> Fitted {
     let is_outside = !permitted.permits(&address.to_string());
     // Only this address is added. Names that come and go would outdate the callers' copy.
     permitted.networks.extend(is_outside.then(|| IpNet::from(address)));
     let (names, left_out) = names.iter().cloned().partition(|name| permitted.permits(name));
-    let own_authority = (is_outside || is_witness).then_some(permitted);
+    let own_authority = (is_outside || uses_own_ca).then_some(permitted);
     Fitted { names, left_out, own_authority, is_outside }
 }
 
@@ -130,7 +133,7 @@ mod tests {
 
     fn founder(listed: &CaNames) -> PermittedNames {
         let own = set("localhost Dev dev.example.net (none) 192.0.2.1 2001:db8::1");
-        of_founder(&own, [192, 0, 2, 1].into(), listed)
+        of_founder(&own, &[[192, 0, 2, 1].into()].into(), listed)
     }
 
     fn check(permitted: &PermittedNames, inside: &str, outside: &str) {
@@ -160,7 +163,10 @@ mod tests {
     #[test]
     fn added_names_permit_no_top_level_domain() {
         check(
-            &widened(founder(&CaNames::default()), &set("app b.example.net")),
+            &widened(
+                founder(&CaNames::default()),
+                &CaNames::of(set("app b.example.net").into_iter().collect()),
+            ),
             "dev app b.example.net www.b.example.net",
             "web.dev web.app c.example.net",
         );

@@ -1,6 +1,6 @@
 //! Reads certificates and keys. Errors name the file and its key in member.toml.
 
-use super::{certificates, host_names, name_constraints};
+use super::{certificates, founder};
 use crate::error::ServeError;
 use ops_config::{MemberConfig, OidcConfig, TlsFiles};
 use ops_oidc::ProviderFiles;
@@ -11,7 +11,6 @@ use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use server_net::{LeasequeryTls, TlsFileError};
 use std::io::ErrorKind;
-use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -38,16 +37,8 @@ pub(crate) fn peer_transport(
     let opened = opened
         .map_err(|source| ServeError::PeerKey { path, source })?
         .storing_addresses_in(addresses);
-    // All addresses count, because the admin port may be opened after the cluster was founded.
-    let advertised = config.peer.ip().to_canonical();
-    let mut own = host_names::of_port(Ipv4Addr::UNSPECIFIED.into(), advertised);
-    own.extend(config.peer.advertise.name().map(str::to_owned));
-    for listed in config.bootstrap.iter().flat_map(|bootstrap| &bootstrap.members) {
-        own.extend(listed.address.name().map(str::to_owned));
-        own.extend(listed.address.ip().map(|address| address.to_string()));
-        own.extend(ops_config::ca_name(&listed.name).ok());
-    }
-    Ok(opened.permitting(name_constraints::of_founder(&own, advertised, &config.admin.ca_names)))
+    let config = config.clone();
+    Ok(opened.permitting(move || founder::constraints(&config)))
 }
 
 /// Returns the transport with certificates of the operator's own authority.

@@ -16,7 +16,8 @@ pub(crate) struct CertificatesArguments {
     /// Print the CA certificate that browsers and Prometheus must trust, in PEM format
     #[arg(long, conflicts_with = "output")]
     authority: bool,
-    /// Allow the cluster's CA to sign certificates for this DNS name. Can be repeated
+    /// Allow the cluster's CA to sign certificates for this DNS name, address or network. Can be
+    /// repeated
     #[arg(long, value_name = "NAME", conflicts_with_all = ["output", "authority"])]
     add_name: Vec<String>,
     #[command(flatten)]
@@ -49,7 +50,7 @@ fn add_names(api: &AdminClient, names: Vec<String>) -> Result<()> {
     let after: AuthorityNames = api.post(AUTHORITY_NAMES_PATH, &NewAuthorityNames { names })?;
     println!(
         "Added names: {}.\n\
-         HTTPS clients that connect using these names must trust the updated CA certificate; \
+         HTTPS clients that connect using these names or addresses must trust the updated CA certificate; \
          print it with `leasehold cluster certificates --authority`.",
         after.added.join(", ")
     );

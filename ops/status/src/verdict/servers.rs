@@ -251,11 +251,41 @@ pub(crate) fn describe(condition: Condition<'_>, name: &str) -> ServiceProblem {
             "Several devices may be taking one lease from each other.",
             "Make sure that no two devices share the identifier that `clients6.identify_by` selects.",
         ),
+        Condition::UncoveredNames { names, is_custom } => uncovered(name, names, is_custom),
     };
     match condition.effect() {
         Effect::CannotServe { is_ipv6 } => of_family(is_ipv6, found),
         Effect::AtRisk | Effect::Harmless => found,
     }
+}
+
+/// Describes an admin certificate that lacks its member's name or address. An operator may have
+/// chosen that.
+fn uncovered(member: &str, names: &[String], is_custom: bool) -> ServiceProblem {
+    let (severity, advice) = match is_custom {
+        true => (
+            Notice,
+            "Connect by a name in the certificate, or replace the file in `admin.tls.certificate` \
+             and run `systemctl reload leasehold`."
+                .to_owned(),
+        ),
+        false => (
+            Warning,
+            format!(
+                "Run `leasehold cluster certificates --add-name {}`, then export the CA again with \
+                 `leasehold cluster certificates --authority` on {member}.",
+                names.join(" --add-name ")
+            ),
+        ),
+    };
+    problem(
+        ProblemKind::CertificateAddress,
+        severity,
+        format!("The admin certificate of {member} does not cover {}", names.join(", ")),
+        "Prometheus and other HTTPS clients that connect this way reject the certificate. DHCP is \
+         not affected.",
+        advice,
+    )
 }
 
 /// Returns the next step for an unserved interface.

@@ -165,6 +165,8 @@ pub struct Globals {
 impl Globals {
     /// The version from which names can be added to the cluster's authority.
     pub const AUTHORITY_NAMES_SINCE: Version = Version(8);
+    /// The version from which they may include addresses and networks.
+    pub const AUTHORITY_NETWORKS_SINCE: Version = Version(9);
     /// The most added names.
     pub const AUTHORITY_NAMES_MAX: usize = 64;
 

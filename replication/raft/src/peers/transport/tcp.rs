@@ -55,8 +55,8 @@ pub struct TcpTransport {
     tls: Arc<ArcSwap<Tls>>,
     /// `None` with the operator's own authority.
     keys: Option<Arc<KeyFile>>,
-    /// The name constraints of an authority that this member founds.
-    permitted: Option<Arc<PermittedNames>>,
+    /// Chooses the name constraints of an authority that this member founds.
+    permitted: Option<Arc<dyn Fn() -> PermittedNames + Send + Sync>>,
     names: Arc<PeerNames>,
 }
 
@@ -81,8 +81,12 @@ impl TcpTransport {
         TcpTransport { names: PeerNames::open(Some(file)), ..self }
     }
 
-    /// Sets the name constraints of the authority, in case this member founds one.
-    pub fn permitting(self, names: PermittedNames) -> TcpTransport {
+    /// Sets the name constraints of the authority. `names` is called only if this member founds
+    /// one, because host names may not resolve yet at its start.
+    pub fn permitting(
+        self,
+        names: impl Fn() -> PermittedNames + Send + Sync + 'static,
+    ) -> TcpTransport {
         TcpTransport { permitted: Some(Arc::new(names)), ..self }
     }
 
@@ -211,9 +215,8 @@ impl Transport for TcpTransport {
     }
 
     fn found_authority(&self) -> Result<(), TransportError> {
-        self.change(|credentials, member| {
-            credentials.found_authority(member, self.permitted.as_deref())
-        })
+        let permitted = self.permitted.as_ref().map(|choose| choose());
+        self.change(|credentials, member| credentials.found_authority(member, permitted.as_ref()))
     }
 
     fn issue(

@@ -9,6 +9,7 @@ use crate::http::state::{Api, commit, version_in_force};
 use crate::process::{events, targets};
 use axum::extract::State;
 use axum::{Extension, Json};
+use ipnet::IpNet;
 use ops_api::certificates::{
     AUTHORITY_NAMES_PATH, AUTHORITY_PATH, AuthorityNames, NewAuthorityNames,
 };
@@ -27,13 +28,13 @@ pub(super) fn routes() -> Vec<Route> {
         .route(Read, authority),
         Operation::get(
             AUTHORITY_NAMES_PATH,
-            "Lists the DNS names that were added to the name constraints of the cluster's CA",
+            "Lists the names and networks that were added to the name constraints of the cluster's CA",
         )
         .returns::<AuthorityNames>()
         .route(Read, names),
         Operation::post(
             AUTHORITY_NAMES_PATH,
-            "Adds DNS names to the name constraints of the cluster's CA",
+            "Adds DNS names or networks to the name constraints of the cluster's CA",
         )
         .body::<NewAuthorityNames>()
         .returns::<AuthorityNames>()
@@ -61,16 +62,19 @@ async fn add_names(
     Body(request): Body<NewAuthorityNames>,
 ) -> Result<Json<AuthorityNames>, ApiError> {
     let bad = |reason| ApiError::BadRequest { reason };
-    let checked: Result<_, _> = request.names.iter().map(|it| ops_config::ca_name(it)).collect();
-    let CaNames { domains, networks } = CaNames::of(checked.map_err(bad)?);
-    if let Some(network) = networks.first() {
+    let checked: Result<Vec<_>, _> =
+        request.names.iter().map(|it| ops_config::ca_name(it)).collect();
+    let added: Vec<String> = checked.map_err(bad)?;
+    let networks = CaNames::of(added.clone()).networks;
+    let is_too_large = |network: &&IpNet| network.prefix_len() < network.max_prefix_len() / 4;
+    if let Some(network) = networks.iter().find(is_too_large) {
         return Err(bad(format!(
-            "{network} is not a DNS name; IP addresses cannot be added to the name constraints of \
-             an existing CA"
+            "{network} is too large, and cannot be removed again; add only the members' addresses \
+             or networks"
         )));
     }
     let mut all = api.backend.authority_names();
-    all.extend(domains.iter().cloned());
+    all.extend(added.iter().cloned());
     if all.len() > Globals::AUTHORITY_NAMES_MAX {
         let most = Globals::AUTHORITY_NAMES_MAX;
         return Err(bad(format!(
@@ -78,12 +82,16 @@ async fn add_names(
         )));
     }
     let has_cluster = api.backend.status().cluster.is_some();
-    if has_cluster && version_in_force(&api).await < Globals::AUTHORITY_NAMES_SINCE {
-        let reason = "adding DNS names to the CA requires release 0.3.0 on all members".to_owned();
+    let (since, what, release) = match networks.is_empty() {
+        true => (Globals::AUTHORITY_NAMES_SINCE, "DNS names", "0.3.0"),
+        false => (Globals::AUTHORITY_NETWORKS_SINCE, "addresses", "0.4.0"),
+    };
+    if has_cluster && version_in_force(&api).await < since {
+        let reason = format!("adding {what} to the CA requires release {release} on all members");
         return Err(ApiError::NotNow { reason });
     }
-    let added = domains.join(" ");
-    commit(&api, Command::AddAuthorityNames(domains)).await?;
+    commit(&api, Command::AddAuthorityNames(added.clone())).await?;
+    let added = added.join(" ");
     tracing::info!(
         target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0,
         what = "cluster certificates", names = added
