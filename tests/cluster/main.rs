@@ -1,6 +1,7 @@
 //! The cluster suite: tests with real processes, sockets and kills. Each is about something that
 //! only whole processes can show. Tests wait for conditions, and not for a fixed time.
 
+mod activation;
 mod advice;
 mod automation;
 mod backup;

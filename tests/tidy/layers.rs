@@ -15,7 +15,7 @@ const LAYERS: &[&str] = &[
     "data_directory state_file tls",
     "running_member restore",
     "scan peers history rejoin handover",
-    "feed shared_records",
+    "activation feed shared_records",
     "monitor",
     "metrics dhcp",
     "http",

@@ -62,6 +62,10 @@ pub struct ConfigOutcome {
     pub applied: bool,
     /// The effect of the change on clients.
     pub effect: ConfigEffect,
+    /// The parts of the change that are not yet in effect, each with its cause and deadline;
+    /// omitted if the whole change is in effect on all servers.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// The effect of a configuration change on clients with active leases.

@@ -59,8 +59,9 @@ pub struct HostOutcome {
     /// existing leases.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub occupied6: Vec<OccupiedLease6>,
-    /// Warnings about ambiguous values in the imported file, with line numbers, and about reserved
-    /// addresses that can never be assigned; omitted if there are no warnings.
+    /// Warnings about ambiguous values in the imported file, with line numbers, about reserved
+    /// addresses that can never be assigned, and about parts of the change that are not yet in
+    /// effect; omitted if there are no warnings.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
 }

@@ -44,7 +44,8 @@ pub struct NetworkOutcome {
     /// The configuration objects that were removed. Subnets are identified by prefix, and other
     /// objects by name.
     pub removed: Vec<String>,
-    /// Warnings about settings that are valid but may be unintended.
+    /// Warnings about settings that are valid but may be unintended, and about parts of the change
+    /// that are not yet in effect.
     pub warnings: Vec<String>,
 }
 
@@ -62,7 +63,8 @@ pub struct HostSyncOutcome {
     /// The names of the host reservations that were removed.
     pub removed: Vec<String>,
     /// The problems found during a dry run that would cause the actual synchronization to be
-    /// rejected, and warnings about reserved addresses that can never be assigned.
+    /// rejected, and warnings about reserved addresses that can never be assigned or parts of the
+    /// change that are not yet in effect.
     pub warnings: Vec<String>,
 }
 

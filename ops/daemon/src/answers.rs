@@ -1,5 +1,6 @@
 //! Answers the questions of other members.
 
+use crate::activation;
 use crate::history;
 use crate::http::auth::token_store::TokenStore;
 use crate::http::handlers::console::data as console_data;
@@ -32,6 +33,9 @@ impl Answers {
         Some(match (encoding::decode(question, "a question").ok()?, monitor.path.get()) {
             (ServerQuestion::Findings, _) => monitor.findings().encode(),
             (ServerQuestion::ProbedFindings, _) => monitor.probed_findings().encode(),
+            (ServerQuestion::AppliedIndex, _) => {
+                encoding::encode(&activation::applied_index(running))
+            }
             (ServerQuestion::TokenFile, _) => {
                 self.tokens.in_force().others.to_toml().unwrap_or_default().into()
             }

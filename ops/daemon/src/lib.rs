@@ -9,6 +9,7 @@
 //!   directly.
 //! - Modules import only those of lower layers. `tests/tidy/layers.rs` has the order.
 
+mod activation;
 mod answers;
 pub mod bootstrap;
 mod bootstrap_state;

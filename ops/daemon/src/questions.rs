@@ -32,6 +32,8 @@ pub(crate) enum ServerQuestion {
     Records(RecordsRequest),
     /// The same as `Findings`, after a test of the member's firewall. New in 0.4.0.
     ProbedFindings,
+    /// The index of the last log entry that the member has applied. New in 0.4.0.
+    AppliedIndex,
 }
 
 /// A question of a member about the history.

@@ -181,6 +181,7 @@ pub async fn serve(
         network: Arc::default(),
         callers: Arc::clone(&callers),
         certificates: certificates.clone(),
+        activation_limit: crate::activation::WAIT_MAX,
         console_url: config.admin.listen.ip().is_unspecified().then(|| config.console_url()),
         stopping: stopping.clone(),
         data_dir: config.data_dir.clone(),

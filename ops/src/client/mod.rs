@@ -248,6 +248,8 @@ pub(crate) struct AdminClient {
     token: Option<String>,
     /// The version that a change replaces.
     if_match: Option<String>,
+    /// The longest time for which the member waits until a change of hosts is in effect.
+    wait_seconds: Option<u64>,
     /// True if the member may answer as 9961a72 did.
     accepts_legacy: bool,
 }
@@ -275,7 +277,15 @@ impl AdminClient {
             false => config.build().into(),
         };
         let socket = uses_socket.then(|| target.directory().join(LOCAL_SOCKET));
-        Ok(AdminClient { agent, base, socket, token, if_match: None, accepts_legacy: false })
+        Ok(AdminClient {
+            agent,
+            base,
+            socket,
+            token,
+            if_match: None,
+            wait_seconds: None,
+            accepts_legacy: false,
+        })
     }
 
     /// Returns the URL of the member.
@@ -286,6 +296,11 @@ impl AdminClient {
     /// Returns a client whose changes are refused if `tag` is not the version in force.
     pub(crate) fn replacing(&self, tag: &str) -> AdminClient {
         AdminClient { if_match: Some(format!("\"{tag}\"")), ..self.clone() }
+    }
+
+    /// Returns a client whose changes of hosts wait for at most this time, also for earlier ones.
+    pub(crate) fn waiting(&self, seconds: u64) -> AdminClient {
+        AdminClient { wait_seconds: Some(seconds), ..self.clone() }
     }
 
     /// Returns a client that gets legacy output, if the cluster has that turned on.
@@ -410,6 +425,9 @@ impl AdminClient {
         }
         if let Some(tag) = &self.if_match {
             request = request.header("if-match", tag);
+        }
+        if let Some(seconds) = self.wait_seconds {
+            request = request.header("prefer", format!("wait={seconds}"));
         }
         if body.len() > BODY_LEN_AT_ONCE {
             request = request.header("expect", "100-continue");

@@ -131,18 +131,22 @@ impl Operation {
     }
 
     /// Adds the header `If-Match` with the version that is replaced.
-    pub(super) fn if_match(mut self) -> Operation {
+    pub(super) fn if_match(self) -> Operation {
+        let description = "The `ETag` of the revision to replace, or `*` to replace any revision";
+        self.header("If-Match", description).refuses(&[412, 428])
+    }
+
+    /// Adds an optional request header.
+    pub(super) fn header(mut self, name: &str, description: &str) -> Operation {
         let parameter = ParameterBuilder::new()
-            .name("If-Match")
+            .name(name)
             .parameter_in(ParameterIn::Header)
             .required(Required::False)
-            .description(Some(
-                "The `ETag` of the revision to replace, or `*` to replace any revision",
-            ))
+            .description(Some(description))
             .schema(Some(ObjectBuilder::new().schema_type(Type::String)))
             .build();
         self.builder = self.builder.parameter(parameter);
-        self.refuses(&[412, 428])
+        self
     }
 
     /// Adds a JSON body.

@@ -52,6 +52,8 @@ pub(crate) struct Api {
     pub(crate) bootstrap: Option<Arc<BootstrapState>>,
     /// The steps by which this member gets a new id.
     pub(crate) rejoin: Rejoin,
+    /// The longest wait until a change of hosts or of the configuration is in effect.
+    pub(crate) activation_limit: Duration,
     /// Tells DHCPv6 clients to renew.
     pub(crate) reconfigurer: Reconfigurer,
 }

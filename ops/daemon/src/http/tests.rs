@@ -81,6 +81,8 @@ impl Called {
         let (_running, stopping) = tokio::sync::watch::channel(false);
         let api = Api {
             reconfigurer: Default::default(),
+            // A member whose clocks stand still never transfers an address.
+            activation_limit: std::time::Duration::ZERO,
             backend: member.running.clone(),
             metrics: PrometheusBuilder::new().build_recorder().handle(),
             records: member.records.clone(),

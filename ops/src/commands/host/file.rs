@@ -108,6 +108,9 @@ fn dry_run(
     })
 }
 
+/// The longest wait until an import is in effect.
+const IMPORT_WAIT_SECONDS: u64 = 20;
+
 /// Returns the number of hosts that were added or changed.
 fn send(
     api: &AdminClient,
@@ -115,8 +118,11 @@ fn send(
     arguments: &ImportArguments,
 ) -> Result<u64> {
     let target = format!("{HOSTS_PATH}?replace={}", arguments.replace);
-    let mut changed = 0;
-    while let Some((lines, hosts)) = next_batch(records, CHANGES_LEN_MAX)? {
+    let (mut changed, mut next) = (0, next_batch(records, CHANGES_LEN_MAX)?);
+    while let Some((lines, hosts)) = next {
+        next = next_batch(records, CHANGES_LEN_MAX)?;
+        // Only the last request waits, for the whole import.
+        let api = api.waiting(if next.is_some() { 0 } else { IMPORT_WAIT_SECONDS });
         let outcome: HostOutcome = api.post(&target, &hosts).map_err(|error| {
             let advice = advice_after(&error, lines[0]);
             error.context(format!("{}: {advice}", arguments.input.file.display()))

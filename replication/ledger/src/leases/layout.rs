@@ -84,7 +84,7 @@ impl<'a> Layout<'a> {
     }
 
     /// The keys that the configuration reserves, without those of hosts.
-    pub(crate) fn reservations(self) -> impl Iterator<Item = LeaseKey> + 'a {
+    pub fn reservations(self) -> impl Iterator<Item = LeaseKey> + 'a {
         self.settings
             .reservations()
             .map(|(key, _)| key)

@@ -98,5 +98,5 @@ async fn rollback(
     let (dry_run, what) = (query.dry_run, "config rollback");
     let (brake, side_effects) = (Brake(query.max_leases_ended), None);
     let new = NewConfig { text, replaces, dry_run, brake, message, caller, what, side_effects };
-    Ok(change(&api, new).await?.response())
+    Ok(change(&api, new).await?.response(&api).await)
 }

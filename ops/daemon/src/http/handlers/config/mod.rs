@@ -10,6 +10,7 @@ mod effect6;
 mod history;
 pub(crate) mod side_effects;
 
+use crate::activation::{Activation, Before};
 use crate::http::auth::tokens::{CallerName, CallerPermission};
 use crate::http::error::ApiError;
 use crate::http::openapi::{CHANGE, Operation};
@@ -88,10 +89,16 @@ pub(crate) struct Changed {
     pub(crate) warnings: Vec<Problem>,
     /// The warnings of [`SideEffects`].
     pub(crate) side_effects: Vec<String>,
+    /// `None` for a dry run.
+    pub(crate) activation: Option<Activation>,
 }
 
 impl Changed {
-    pub(crate) fn response(self) -> Tagged<ConfigOutcome> {
+    /// Waits until the configuration is in effect, and returns the response.
+    pub(crate) async fn response(mut self, api: &Api) -> Tagged<ConfigOutcome> {
+        if let Some(activation) = self.activation {
+            self.outcome.warnings = activation.wait(&api.backend, api.activation_limit).await;
+        }
         tagged(&self.tag, self.outcome)
     }
 }
@@ -158,7 +165,7 @@ async fn put(
     let (brake, what) = (Brake(max_leases_ended), "config apply");
     let new =
         NewConfig { text, replaces, dry_run, brake, message, caller, what, side_effects: None };
-    Ok(change(&api, new).await?.response())
+    Ok(change(&api, new).await?.response(&api).await)
 }
 
 /// Checks a configuration and puts it in force, unless it is only to be checked.
@@ -186,12 +193,16 @@ pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Changed, ApiErro
     };
     let tag = ops_config::revision_tag(&before);
     let now = runtime::now();
+    let changed = |tag, revision, effect, activation: Option<Activation>| {
+        let applied = activation.is_some();
+        let outcome = ConfigOutcome { revision, applied, effect, warnings: Vec::new() };
+        Changed { tag, outcome, warnings, side_effects, activation }
+    };
     if new.dry_run {
         check_base(&before, &tag, new.replaces.as_deref().or(Some("*")))?;
         let backend = api.backend.clone();
         let effect = blocking(move || effect(&backend, &settings, now)).await;
-        let outcome = ConfigOutcome { revision: before.number, applied: false, effect };
-        return Ok(Changed { tag, outcome, warnings, side_effects });
+        return Ok(changed(tag, before.number, effect, None));
     }
     if let Some(bootstrap) = &api.bootstrap {
         let formed = api.backend.read(|view| bootstrap.check_formed(view.globals()));
@@ -209,9 +220,8 @@ pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Changed, ApiErro
         settings == *known
     });
     if is_in_force {
-        let (revision, effect) = (settings.revision, ConfigEffect::default());
-        let outcome = ConfigOutcome { revision, applied: true, effect };
-        return Ok(Changed { tag, outcome, warnings, side_effects });
+        let activation = Activation::of_earlier_changes(&api.backend);
+        return Ok(changed(tag, settings.revision, ConfigEffect::default(), Some(activation)));
     }
     check_base(&before, &tag, new.replaces.as_deref())?;
     let backend = api.backend.clone();
@@ -226,6 +236,8 @@ pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Changed, ApiErro
     let after = ConfigRevision { number: before.number + 1, ..settings.as_revision() };
     let settings = Box::new(settings);
     let command = Command::Configure { replaces_revision: before.number, settings };
+    let earlier = Before::read(&api.backend);
+    let activation = || Some(Activation::of_configuration(&api.backend, &earlier));
     match commit(api, command).await? {
         Outcome::Refused(Refusal::RevisionChanged) => {
             let now = in_force(api);
@@ -233,8 +245,7 @@ pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Changed, ApiErro
             if now.source != after.source {
                 return Err(other_base(&now));
             }
-            let outcome = ConfigOutcome { revision: now.number, applied: true, effect };
-            Ok(Changed { tag: ops_config::revision_tag(&now), outcome, warnings, side_effects })
+            Ok(changed(ops_config::revision_tag(&now), now.number, effect, activation()))
         }
         Outcome::Refused(refusal) => Err(ApiError::Refused(refusal)),
         Outcome::Bound { .. } | Outcome::Done { .. } | Outcome::Merged(_) => {
@@ -242,8 +253,7 @@ pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Changed, ApiErro
             tracing::info!(
                 target: targets::API_CONFIG, event = events::ADMIN_CHANGE, caller, what, revision
             );
-            let outcome = ConfigOutcome { revision, applied: true, effect };
-            Ok(Changed { tag: ops_config::revision_tag(&after), outcome, warnings, side_effects })
+            Ok(changed(ops_config::revision_tag(&after), revision, effect, activation()))
         }
     }
 }

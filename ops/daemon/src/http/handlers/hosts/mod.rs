@@ -12,6 +12,7 @@ mod sync_order;
 
 pub(super) use list::HostKind;
 
+use crate::activation::Activation;
 use crate::http::auth::callers::Caller;
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
@@ -23,6 +24,7 @@ use crate::process::{events, targets};
 use crate::runtime;
 use axum::extract::rejection::{JsonRejection, PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
+use axum::http::HeaderMap;
 use axum::{Extension, Json};
 use history::earlier;
 use ops_api::hosts::{
@@ -34,6 +36,7 @@ use replication_ledger::{
     Command, ConfigChange, HostChange, LedgerView, Outcome, Refusal, ReplacedHost,
 };
 use serde::Deserialize;
+use std::time::Duration;
 use utoipa::IntoParams;
 
 /// The parameters of a change of several hosts.
@@ -69,6 +72,11 @@ pub(super) fn routes() -> Vec<Route> {
             "Adds, changes or removes several host reservations atomically",
         )
         .query::<PostQuery>()
+        .header(
+            "Prefer",
+            "`wait=0` replies without waiting until the change is in effect. `wait=SECONDS` waits \
+             for at most that time (up to 20), and also for earlier changes",
+        )
         .body_records::<HostEntry>()
         .returns::<HostOutcome>()
         .refuses(&[412])
@@ -100,7 +108,7 @@ pub(super) fn routes() -> Vec<Route> {
             .route(Operate, remove),
     ];
     let all = [list::routes(), own, history::routes(), sync::routes()].into_iter().flatten();
-    // All changes pass `commit_changes`.
+    // All changes pass `commit_part`.
     all.map(Route::checking_label).collect()
 }
 
@@ -156,12 +164,13 @@ async fn post(
     Extension(caller): Extension<CallerName>,
     Extension(Caller { label, .. }): Extension<Caller>,
     query: Result<Query<PostQuery>, QueryRejection>,
+    headers: HeaderMap,
     Records { records: entries, mut warnings }: Records<HostEntry>,
 ) -> Result<Json<HostOutcome>, ApiError> {
     let Query(query) = query.map_err(|error| bad_request(error.body_text()))?;
     let count = entries.len();
     let name = entries.first().filter(|_| count == 1).map(|entry| entry.name.clone());
-    let origin = origin(&caller, label, "");
+    let origin = Origin { wait: preferred_wait(&headers), ..origin(&caller, label, "") };
     let (Json(mut outcome), what) = match query.remove {
         true => (remove_all(&api, origin, &entries).await?, "hosts remove"),
         false => (change(&api, origin, entries, query.replace).await?, "host import"),
@@ -204,6 +213,18 @@ pub(crate) struct Origin {
     change: Box<ConfigChange>,
     /// The label to which the caller is limited.
     label: Option<String>,
+    /// The longest wait for the change to take effect, if the caller has chosen one.
+    wait: Option<Duration>,
+}
+
+/// Returns the time of `Prefer: wait=SECONDS` (RFC 7240 section 4.3). Other preferences are ignored.
+fn preferred_wait(headers: &HeaderMap) -> Option<Duration> {
+    let values = headers.get_all("prefer").into_iter().flat_map(|value| value.to_str());
+    values.flat_map(|value| value.split(',')).find_map(|preference| {
+        let (name, seconds) = preference.split(';').next()?.split_once('=')?;
+        let seconds = seconds.trim().trim_matches('"').parse().ok()?;
+        name.trim().eq_ignore_ascii_case("wait").then(|| Duration::from_secs(seconds))
+    })
 }
 
 /// Returns the origin of a change that starts now.
@@ -212,6 +233,7 @@ pub(crate) fn origin(caller: &CallerName, label: Option<String>, message: &str) 
     Origin {
         change: Box::new(ConfigChange { caller, at_seconds, message: message.to_owned() }),
         label,
+        wait: None,
     }
 }
 
@@ -301,11 +323,30 @@ fn replaced(version: Option<&str>, epoch: u64) -> Option<Result<ReplacedHost, Ap
     })
 }
 
+/// Commits the changes, and waits until they are in effect.
 async fn commit_changes(
     api: &Api,
-    Origin { change, label }: Origin,
-    mut hosts: Vec<HostChange>,
+    origin: Origin,
+    hosts: Vec<HostChange>,
 ) -> Result<Json<HostOutcome>, ApiError> {
+    let names = Vec::from_iter(hosts.iter().map(|change| change.name.clone()));
+    let wait = origin.wait;
+    let mut outcome = commit_part(api, origin, hosts).await?;
+    let mut activation = match wait {
+        Some(limit) if !limit.is_zero() => Activation::of_earlier_changes(&api.backend),
+        _ => Activation::default(),
+    };
+    activation.add_hosts(&api.backend, names.iter().map(|name| &**name));
+    let limit = wait.unwrap_or(Duration::MAX).min(api.activation_limit);
+    outcome.warnings.extend(activation.without_leases().wait(&api.backend, limit).await);
+    Ok(Json(outcome))
+}
+
+async fn commit_part(
+    api: &Api,
+    Origin { change, label, .. }: Origin,
+    mut hosts: Vec<HostChange>,
+) -> Result<HostOutcome, ApiError> {
     if let Some(label) = label {
         api.backend.read(|view| label_limit::confine(&mut hosts, &label, view))?;
     }
@@ -318,9 +359,9 @@ async fn commit_changes(
             let warnings = occupied::unassignable(api, &asked);
             let hosts = asked.into_iter().filter_map(|change| Some(*change.host?));
             blocked::end_leases(api, hosts.filter(|host| host.is_blocked).collect()).await?;
-            Ok(Json(HostOutcome { changed: count, occupied, occupied6, warnings }))
+            Ok(HostOutcome { changed: count, occupied, occupied6, warnings })
         }
         // Changes of hosts have no other outcome.
-        Outcome::Bound { .. } | Outcome::Merged(_) => Ok(Json(HostOutcome::default())),
+        Outcome::Bound { .. } | Outcome::Merged(_) => Ok(HostOutcome::default()),
     }
 }

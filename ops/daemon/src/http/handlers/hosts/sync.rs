@@ -4,9 +4,10 @@
 //! interrupted call may have made some of them. Repeating it makes the others.
 
 use super::{
-    bad_request, blocked, commit_changes, label_limit, obstacle, occupied, origin, replaced,
+    bad_request, blocked, commit_part, label_limit, obstacle, occupied, origin, replaced,
     sync_order,
 };
+use crate::activation::Activation;
 use crate::http::error::ApiError;
 use crate::http::handlers::network::{ChangeQuery, Changer};
 use crate::http::openapi::{CHANGE, Operation};
@@ -61,13 +62,17 @@ async fn synchronise(
         return Ok(Json(outcome));
     }
     brake.check(outcome.leases_ended)?;
+    let mut activation = Activation::default();
     for part in parts {
-        let Json(done) = commit_changes(&api, origin.clone(), part).await?;
+        let names = Vec::from_iter(part.iter().map(|change| change.name.clone()));
+        let done = commit_part(&api, origin.clone(), part).await?;
+        activation.add_hosts(&api.backend, names.iter().map(|name| &**name));
         tracing::info!(
             target: targets::API_HOSTS, event = events::ADMIN_CHANGE, caller = caller.0,
             what = "host sync", count = done.changed
         );
     }
+    outcome.warnings.extend(activation.wait(&api.backend, api.activation_limit).await);
     Ok(Json(HostSyncOutcome { applied: true, ..outcome }))
 }
 

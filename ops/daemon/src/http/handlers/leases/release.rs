@@ -1,6 +1,7 @@
 //! Ends a lease or a quarantine for an operator.
 
 use super::{VpnQuery, meant, name6, no_lease};
+use crate::activation::Activation;
 use crate::http::auth::callers::Caller;
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
@@ -121,11 +122,13 @@ pub(super) async fn end_lease(
     caller: CallerName,
     what: &'static str,
 ) -> Result<StatusCode, ApiError> {
+    let is_freed = matches!(command, Command::Vacate { .. });
     match commit(api, command).await? {
         Outcome::Refused(Refusal::NoSuchBinding) => Err(no_lease(api, address)),
         Outcome::Refused(Refusal::PromisedSince) => Err(is_in_use("the client")),
         Outcome::Refused(refusal) => Err(ApiError::Refused(refusal)),
         Outcome::Bound { .. } | Outcome::Done { .. } | Outcome::Merged(_) => {
+            let key = address;
             let address = match name6(api, address) {
                 None => address.to_string(),
                 Some((prefix, VpnNumber::GLOBAL)) => prefix,
@@ -135,6 +138,10 @@ pub(super) async fn end_lease(
                 target: targets::API_LEASES, event = events::ADMIN_CHANGE, caller = caller.0, what,
                 %address
             );
+            // The new device of a reservation may start as soon as the command returns.
+            if is_freed && let Some(activation) = Activation::of_reserved(&api.backend, key) {
+                drop(activation.wait(&api.backend, api.activation_limit).await);
+            }
             Ok(StatusCode::NO_CONTENT)
         }
     }

@@ -3,6 +3,7 @@
 //! A change is made to the text in force. If a caller at another member was faster, it is made again
 //! to the new text. So callers who change different objects never conflict.
 
+use crate::activation::Activation;
 use crate::http::auth::callers::Caller;
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
@@ -27,6 +28,9 @@ use utoipa::IntoParams;
 const ATTEMPTS_MAX: usize = 50;
 /// The most characters of an object's name in the history.
 const NAME_LEN_MAX: usize = 200;
+
+/// The outcome of a change, and what is left to wait for unless it was a dry run.
+type Committed = (NetworkOutcome, Option<Activation>);
 
 /// The parameters of every change.
 #[derive(Debug, Default, Deserialize, IntoParams)]
@@ -122,22 +126,28 @@ impl<T> Changer<T> {
         edit: Edit,
         what: &'static str,
     ) -> Result<Json<NetworkOutcome>, ApiError> {
-        let edit = Arc::new(edit);
-        let _turn = self.api.network.turn.lock().await;
-        for _ in 1..ATTEMPTS_MAX {
-            match self.attempt(&edit, what).await {
-                Err(ApiError::OtherBase { .. }) => {}
-                done => return done.map(Json),
-            }
+        // The next change need not wait until this one is in effect.
+        let (mut outcome, activation) = self.commit(&Arc::new(edit), what).await?;
+        if let Some(activation) = activation {
+            outcome
+                .warnings
+                .extend(activation.wait(&self.api.backend, self.api.activation_limit).await);
         }
-        self.attempt(&edit, what).await.map(Json)
+        Ok(Json(outcome))
     }
 
-    async fn attempt(
-        &self,
-        edit: &Arc<Edit>,
-        what: &'static str,
-    ) -> Result<NetworkOutcome, ApiError> {
+    async fn commit(&self, edit: &Arc<Edit>, what: &'static str) -> Result<Committed, ApiError> {
+        let _turn = self.api.network.turn.lock().await;
+        for _ in 1..ATTEMPTS_MAX {
+            match self.attempt(edit, what).await {
+                Err(ApiError::OtherBase { .. }) => {}
+                done => return done,
+            }
+        }
+        self.attempt(edit, what).await
+    }
+
+    async fn attempt(&self, edit: &Arc<Edit>, what: &'static str) -> Result<Committed, ApiError> {
         let before = config::in_force(&self.api);
         let tag = ops_config::revision_tag(&before);
         config::check_base(&before, &tag, self.base.as_deref().or(Some("*")))
@@ -152,7 +162,8 @@ impl<T> Changer<T> {
         .await?;
         if edited.is_empty() {
             let (revision, applied) = (before.number, !self.dry_run);
-            return Ok(NetworkOutcome { revision, applied, ..NetworkOutcome::default() });
+            let outcome = NetworkOutcome { revision, applied, ..NetworkOutcome::default() };
+            return Ok((outcome, applied.then(Activation::default)));
         }
         let orphans = self.orphans(&edited.removed);
         let new = NewConfig {
@@ -165,7 +176,7 @@ impl<T> Changer<T> {
             what,
             side_effects: Some(SideEffects { label: self.label.clone() }),
         };
-        let Changed { outcome, warnings, side_effects, .. } =
+        let Changed { outcome, warnings, side_effects, activation, .. } =
             match config::change(&self.api, new).await {
                 Err(ApiError::Invalid(file)) => {
                     let explained = file.problems.iter().map(|it| edited.explain(it)).collect();
@@ -183,7 +194,9 @@ impl<T> Changer<T> {
             .collect();
         let Edited { added, changed, removed, .. } = edited;
         let (revision, applied) = (outcome.revision, outcome.applied);
-        Ok(NetworkOutcome { revision, applied, effect, added, changed, removed, warnings })
+        let outcome =
+            NetworkOutcome { revision, applied, effect, added, changed, removed, warnings };
+        Ok((outcome, activation))
     }
 
     /// Returns warnings about the hosts with addresses in these subnets, which will be removed.

@@ -1,0 +1,103 @@
+//! Explains the parts of a change that are not in effect when its reply is sent.
+
+use super::delay::{Cause, Delay};
+use crate::tls::certificates::date;
+use ops_api::leases6::lease_text;
+use replication_ledger::{Globals, KeyRange, Layout, LedgerView, MemberId, Timestamp};
+use std::collections::BTreeMap;
+
+/// The start of each warning. Programs may match it.
+const PREFIX: &str = "not yet in effect";
+
+/// Returns one warning for each cause.
+pub(super) fn of_addresses(view: &impl LedgerView, delays: &[(KeyRange, Delay)]) -> Vec<String> {
+    let mut groups: BTreeMap<Cause, (KeyRange, u64, Option<Timestamp>)> = BTreeMap::new();
+    for (range, (cause, until)) in delays {
+        let (_, count, latest) = groups.entry(*cause).or_insert((*range, 0, *until));
+        (*count, *latest) = (*count + range.size(), (*latest).max(*until));
+    }
+    let globals = view.globals();
+    let warning = |(cause, (first, count, until)): (Cause, (KeyRange, u64, Option<Timestamp>))| {
+        let subject = subject(view, first, count);
+        let until = until.map_or_else(|| "yet".to_owned(), |until| deadline(globals, until));
+        format!(
+            "{PREFIX}: {subject} cannot be assigned {until}, because {}",
+            reason(globals, cause)
+        )
+    };
+    groups.into_iter().map(warning).collect()
+}
+
+/// Returns the warning about a server that is out of contact, and may serve until `until`.
+pub(super) fn of_unreachable(globals: &Globals, server: MemberId, until: Timestamp) -> String {
+    format!(
+        "{PREFIX} on {}, which is unreachable: if it is still running, it may use the previous \
+         settings {}, unless it reconnects earlier",
+        name(globals, server),
+        deadline(globals, until)
+    )
+}
+
+/// Returns the warning about a server that is in contact, and has not applied the change.
+pub(super) fn of_lagging(globals: &Globals, server: MemberId) -> String {
+    format!(
+        "{PREFIX} on {}, which is still catching up: it uses the previous settings until \
+         `leasehold cluster status` shows no lag for it",
+        name(globals, server)
+    )
+}
+
+fn subject(view: &impl LedgerView, first: KeyRange, count: u64) -> String {
+    let (globals, key) = (view.globals(), first.first_address());
+    let (example, vpn) = match globals.spaces.get(key.vpn) {
+        None => (key.ip.to_string(), key.vpn),
+        Some(space) => match Layout::of(view).reserved_prefix(key) {
+            Some(prefix) => (lease_text(prefix), space.vpn),
+            None => return "some addresses or prefixes of the IPv6 pools".to_owned(),
+        },
+    };
+    let vpn = ops_config::vpn_of_number(globals, vpn).map(|vpn| format!(" in VPN {vpn}"));
+    let more = (count > 1).then(|| format!(" and {} more", count - 1));
+    format!("{example}{}{}", vpn.unwrap_or_default(), more.unwrap_or_default())
+}
+
+fn deadline(globals: &Globals, until: Timestamp) -> String {
+    let seconds = i64::try_from(globals.log_time.to_wall(until).seconds()).ok();
+    match seconds.filter(|_| until != Timestamp::NEVER) {
+        Some(seconds) => format!("until {}", date(seconds)),
+        None => "for an unlimited time".to_owned(),
+    }
+}
+
+fn reason(globals: &Globals, cause: Cause) -> String {
+    match cause {
+        Cause::Transfer => "the servers have not finished a transfer of addresses. This normally \
+                            takes a few seconds; `leasehold status` shows any problem"
+            .to_owned(),
+        Cause::AbsentServer(id) if globals.members.get(&id).is_some_and(|known| known.removed) => {
+            format!(
+                "the removed server {} may have granted a conflicting lease. See `leasehold wait \
+                 list`",
+                name(globals, id)
+            )
+        }
+        Cause::AbsentServer(id) => format!(
+            "{} is unavailable and may have granted a conflicting lease. The wait ends when that \
+             server returns",
+            name(globals, id)
+        ),
+        Cause::Recovery => "leases may be missing since a restore or a partner-down. See \
+                            `leasehold wait list`"
+            .to_owned(),
+        Cause::Lease => "another client may still be using its lease. If that device has left the \
+                         network, run `leasehold lease release ADDRESS --now`"
+            .to_owned(),
+        Cause::Quarantine => "another device was found using it. If that device has left the \
+                              network, run `leasehold lease release ADDRESS`"
+            .to_owned(),
+    }
+}
+
+fn name(globals: &Globals, id: MemberId) -> &str {
+    globals.members.get(&id).map_or("a server", |member| &member.name)
+}
