@@ -92,10 +92,10 @@ fn a_change_is_shown_confirmed_and_taken_back() -> Result<()> {
     let without = (without.0, without.1.replace("ADDRESS", &address.to_string()));
     let file = edit(&cluster, member, "network.toml", (without.0, &without.1))?;
     let effect = member.succeed(&["config", "apply", "--check", &file])?;
-    ensure!(effect.contains("1 ACTIVE LEASES WILL BE REVOKED"), "{effect}");
+    ensure!(effect.contains("1 ACTIVE LEASE WILL BE REVOKED"), "{effect}");
     let refused = member.command(&["config", "apply", &file])?;
     ensure!(!refused.status.success(), "nobody confirmed it");
-    ensure!(errors(&refused).contains("1 ACTIVE LEASES WILL BE REVOKED"), "{}", errors(&refused));
+    ensure!(errors(&refused).contains("1 ACTIVE LEASE WILL BE REVOKED"), "{}", errors(&refused));
     member.succeed(&["config", "apply", "--yes", "-m", "one client less", &file])?;
 
     let difference = member.succeed(&["config", "history", "2"])?;

@@ -47,9 +47,25 @@ impl ConfigFiles {
         }
     }
 
+    /// Returns the first file that is a member.toml.
+    pub(super) fn member_file(&self) -> Option<&Path> {
+        self.0.iter().find(|(_, text)| is_member_config(text)).map(|(path, _)| path.as_path())
+    }
+
     fn join(&self, names: &[String]) -> String {
         join_files(names.iter().zip(&self.0).map(|(name, (_, text))| (&name[..], &text[..])))
     }
+}
+
+/// True if the text has a section that only member.toml has. It need not be valid TOML.
+fn is_member_config(text: &str) -> bool {
+    let is_member_line = |line: &str| {
+        let line = line.replace([' ', '\t'], "");
+        ["[member]", "[peer]", "member.", "member={"].iter().any(|start| line.starts_with(start))
+    };
+    // Such a line can also be part of a multi-line string in a network configuration.
+    text.lines().any(is_member_line)
+        && ops_config::network("", &ops_config::with_dummy_secrets(text)).is_err()
 }
 
 /// Refuses a configuration that is too large for `config apply`.
@@ -92,6 +108,17 @@ mod tests {
         ConfigFiles::read(&paths[..1])?;
         assert!(ConfigFiles::read(&paths).is_err_and(|it| it.to_string().contains("32 MiB")));
         Ok(())
+    }
+
+    #[test]
+    fn a_member_configuration_is_recognized_even_with_errors() {
+        for text in ["[member]\nname = a", "[ peer ] # comment", "member.name = \"a\""] {
+            assert!(is_member_config(text), "{text}");
+        }
+        let note = "[[subnet]]\nprefix = \"10.0.0.0/24\"\nnote = \"\"\"\n[member]\"\"\"";
+        for text in ["", "# [member]\nwrong = 1", note] {
+            assert!(!is_member_config(text), "{text}");
+        }
     }
 
     #[test]

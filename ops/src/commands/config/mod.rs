@@ -1,6 +1,7 @@
 //! `leasehold config`: network.toml, which all members share.
 
 mod applied;
+mod check;
 pub(super) mod files;
 mod text_diff;
 
@@ -8,7 +9,8 @@ use crate::client::{AdminClient, AdminTarget, escape};
 use crate::terminal::confirmation::confirm;
 use crate::terminal::exit_code::ExitCodeArgument;
 use crate::terminal::output::{Listing, Output, Row};
-use anyhow::{Context, Result, bail};
+use crate::terminal::plural::counted;
+use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
 use files::ConfigFiles;
 use ops_api::cluster::{CLUSTER_PATH, Cluster};
@@ -16,13 +18,7 @@ use ops_api::config::{
     CONFIG_HISTORY_PATH, CONFIG_PATH, CONFIG_ROLLBACK_PATH, Config, ConfigEffect, ConfigHistory,
     ConfigOutcome, ConfigRevisionEntry, ConfigRollback,
 };
-use ops_config::LogFilter;
-use ops_daemon::config_source::ConfigSource;
-use ops_daemon::error::chain;
-use ops_daemon::process::logging;
-use ops_daemon::tls::pem;
-use replication_ledger::{ConfigChange, Settings, Settings6, VpnAddress};
-use std::collections::BTreeSet;
+use replication_ledger::{ConfigChange, Settings, VpnAddress};
 use std::io::{self, IsTerminal};
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
@@ -35,11 +31,12 @@ const ANY: &str = "any";
 pub(crate) enum Command {
     /// Validate configuration files offline
     Check {
-        /// The configuration to validate: one or more network configuration files, or a directory
-        /// of *.toml files. With --member, specify a member.toml file
+        /// The configuration to validate: one or more network configuration files, a directory of
+        /// *.toml files, or a member.toml file
         #[arg(required = true)]
         files: Vec<PathBuf>,
-        /// Validate a member configuration (member.toml) instead of a network configuration
+        /// Validate the files as member configurations (member.toml). By default, these are
+        /// recognized by their `[member]` or `[peer]` section
         #[arg(long)]
         member: bool,
     },
@@ -138,27 +135,7 @@ pub(crate) struct RollbackArguments {
 
 pub(crate) fn run(command: Command) -> Result<()> {
     match command {
-        Command::Check { files, member: true } => {
-            for file in files {
-                let text = ops_config::input::read_text(&file);
-                let text = text.with_context(|| format!("cannot read {}", file.display()))?;
-                let config = ConfigSource::new(None).check(&file.display().to_string(), &text)?;
-                check_named_files(&config).with_context(|| file.display().to_string())?;
-                println!("{}: valid", file.display());
-            }
-        }
-        Command::Check { files, member: false } => {
-            let (_, settings) = checked(&files)?;
-            warn_of_members(&settings, local_member().unwrap_or_default());
-            println!(
-                "{}: valid: {} subnets, {} addresses in pools, {} reservations{}",
-                display(&files),
-                settings.subnets.len(),
-                settings.pools().map(|pool| pool.size()).sum::<u64>(),
-                settings.reservations().count(),
-                summary6(&settings.ipv6)
-            );
-        }
+        Command::Check { files, member } => check::run(files, member)?,
         Command::Diff(arguments) => {
             let (text, settings) = checked(&arguments.files)?;
             let api = AdminClient::new(&arguments.target)?;
@@ -195,19 +172,6 @@ pub(crate) fn run(command: Command) -> Result<()> {
     Ok(())
 }
 
-fn summary6(settings: &Settings6) -> String {
-    if settings.subnets.is_empty() && settings.prefix_pools.is_empty() {
-        return String::new();
-    }
-    format!(
-        "; IPv6: {} subnets, {} address pools, {} prefixes in pools, {} reservations",
-        settings.subnets.len(),
-        settings.subnets.iter().map(|subnet| subnet.pools.len()).sum::<usize>(),
-        settings.prefix_pools.iter().map(|pool| pool.size()).sum::<u64>(),
-        settings.reservations().count()
-    )
-}
-
 /// Prints what no diff shows: one changed digit of a delegated length ends all leases of a pool, and
 /// an unchanged file can start to merge vendor sub-options. Returns true in the second case.
 fn warn_of_hidden_effect(api: &AdminClient, text: &str) -> bool {
@@ -226,35 +190,6 @@ fn warn_of_hidden_effect(api: &AdminClient, text: &str) -> bool {
             eprintln!("cannot determine how the change would affect clients: {error:#}");
             false
         }
-    }
-}
-
-/// Opens the files that a member.toml names, and checks the log level in the environment.
-fn check_named_files(config: &ops_config::MemberConfig) -> Result<()> {
-    let mut problems: Vec<String> =
-        pem::problems(config).iter().map(|problem| chain(problem)).collect();
-    if let Some(problem) =
-        logging::level_override().and_then(|level| LogFilter::new(&level).problem)
-    {
-        problems.push(format!("${}: {problem}", logging::VARIABLE));
-    }
-    if let Some(path) = &config.admin.token_file {
-        let tokens = std::fs::File::open(path);
-        // The error does not stop a member, and `leasehold token new` makes a new one.
-        if let Err(error) = tokens
-            && error.kind() != io::ErrorKind::NotFound
-        {
-            problems.push(format!("cannot read {} (`admin.token_file`): {error}", path.display()));
-        }
-    }
-    if let Some(path) = config.bootstrap.as_ref().and_then(|it| it.network.clone())
-        && let Err(error) = checked(&[path])
-    {
-        problems.push(format!("`bootstrap.network`: {error:#}"));
-    }
-    match problems.is_empty() {
-        true => Ok(()),
-        false => bail!("{}", problems.join("\n")),
     }
 }
 
@@ -313,6 +248,7 @@ fn apply(arguments: &ApplyArguments) -> Result<()> {
         applied::remember(&made.tag, &arguments.files);
     }
     println!("{files}: applied as revision {}", outcome.revision);
+    outcome.warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
     if let Some(change) = &outcome.effect.vendor_options {
         eprintln!("note: {change}");
     }
@@ -367,23 +303,26 @@ pub(super) fn describe_effect(effect: &ConfigEffect) -> String {
     let mut text = match leases_ended + leases_not_renewed {
         0 => "No active leases are affected.".to_owned(),
         _ => format!(
-            "{leases_ended} ACTIVE LEASES WILL BE REVOKED: the clients will lose their addresses \
-             at the next renewal.\n\
-             {leases_not_renewed} other lease(s) will not be renewed, because their addresses are \
-             now reserved for other clients."
+            "{} WILL BE REVOKED: each client will lose its address at the next renewal.\n\
+             {} will not be renewed, because the address is now reserved for another client.",
+            counted(leases_ended, "active lease").to_uppercase(),
+            counted(leases_not_renewed, "other lease")
         ),
     };
     for pool in pools.iter().chain(pools6) {
         let vpn = pool.vpn.as_ref().map(|vpn| format!(" in VPN {vpn}")).unwrap_or_default();
         let range = pool.pool.as_deref().unwrap_or("reserved addresses outside pools");
         text.push_str(&format!(
-            "\n  {range} in {}{vpn}: {} lease(s) will be revoked, {} will not be renewed",
-            pool.subnet, pool.leases_ended, pool.leases_not_renewed
+            "\n  {range} in {}{vpn}: {} will be revoked, {} will not be renewed",
+            pool.subnet,
+            counted(pool.leases_ended, "lease"),
+            pool.leases_not_renewed
         ));
     }
     if *addresses_freed > 0 || pools6.is_empty() {
         text.push_str(&format!(
-            "\n{addresses_freed} address(es) will become available to new clients."
+            "\n{} will become available to new clients.",
+            counted(addresses_freed, "address")
         ));
     }
     if let Some(seconds) = prefixes_wait_seconds {
@@ -466,6 +405,7 @@ fn rollback(arguments: &RollbackArguments) -> Result<()> {
         "the configuration from revision {number} was applied as revision {}",
         outcome.revision
     );
+    outcome.warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
     Ok(())
 }
 
@@ -485,7 +425,17 @@ fn checked(paths: &[PathBuf]) -> Result<(String, Settings)> {
     let name = display(paths);
     // The member knows the hidden secrets.
     let filled = ops_config::with_dummy_secrets(&files.with_paths());
-    let (settings, warnings) = ops_config::network_with_warnings(&name, &filled)?;
+    let parsed = ops_config::network_with_warnings(&name, &filled);
+    if parsed.is_err()
+        && let Some(path) = files.member_file()
+    {
+        bail!(
+            "{} is a member configuration, not a network configuration. It takes effect when its \
+             member is restarted; validate it with `leasehold config check {0}`",
+            path.display()
+        );
+    }
+    let (settings, warnings) = parsed?;
     for warning in warnings {
         eprintln!("warning: {}:{warning}", warning.file.as_deref().unwrap_or(&name));
     }
@@ -504,16 +454,6 @@ fn warn_of_members(settings: &Settings, members: impl IntoIterator<Item = (Strin
     }
 }
 
-/// Returns the addresses of the member on this machine, if its file can be read.
-fn local_member() -> Option<Vec<(String, Ipv4Addr)>> {
-    let text = ops_config::input::read_text(crate::client::CONFIG).ok()?;
-    let config = ops_config::member(crate::client::CONFIG, &text).ok()?;
-    let dhcp = config.dhcp?;
-    let all: BTreeSet<Ipv4Addr> =
-        dhcp.listen.iter().map(|it| *it.ip()).chain([dhcp.server_id]).collect();
-    Some(all.into_iter().map(|address| (config.name.clone(), address)).collect())
-}
-
 fn display(paths: &[PathBuf]) -> String {
     let paths: Vec<String> = paths.iter().map(|path| path.display().to_string()).collect();
     paths.join(", ")
@@ -527,37 +467,5 @@ impl Row for ConfigRevisionEntry {
         let changed = changed.and_then(|seconds| jiff::Timestamp::from_second(seconds).ok());
         let changed = changed.map(|changed| changed.to_string()).unwrap_or_default();
         vec![self.revision.to_string(), changed, self.caller.clone(), self.message.clone()]
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn all_files_that_a_member_names_are_opened() {
-        let folder = tempfile::tempdir().expect("a temporary directory");
-        let path = |name: &str| folder.path().join(name);
-        let issued = rcgen::generate_simple_self_signed(vec!["dhcp-a".to_owned()]);
-        let issued = issued.expect("a key can be drawn");
-        std::fs::write(path("good.pem"), issued.cert.pem()).expect("it is writable");
-        std::fs::write(path("good.key"), issued.signing_key.serialize_pem())
-            .expect("it is writable");
-        let check = |certificate: &str, key: &str, expected: Option<&str>| {
-            let text = format!(
-                "[member]\nid = 1\ndata_dir = \"data\"\nrole = \"witness\"\n\
-                 [peer]\nlisten = \"127.0.0.1:1\"\n\
-                 [admin.tls]\ncertificate = \"{certificate}\"\nkey = \"{key}\"\n"
-            );
-            let file = path("member.toml").display().to_string();
-            let config = ops_config::member(&file, &text).expect("the text is good");
-            let found = check_named_files(&config).err().map(|error| error.to_string());
-            assert_eq!(found.is_some(), expected.is_some(), "{found:?}");
-            let (found, expected) = (found.unwrap_or_default(), expected.unwrap_or_default());
-            assert!(found.contains(expected), "{found}");
-        };
-        check("good.pem", "good.key", None);
-        check("gone.pem", "good.key", Some("gone.pem; check `admin.tls.certificate`"));
-        check("good.pem", "good.pem", Some("`admin.tls.key`"));
     }
 }
