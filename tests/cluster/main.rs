@@ -80,6 +80,7 @@ mod tokens;
 mod truth;
 mod unicast_renewal;
 mod upgrade;
+mod usability;
 mod vpns;
 mod vrf;
 mod waits;
