@@ -8,7 +8,6 @@ use replication_ledger::{Globals, MemberId};
 use server_rules::coverage::{ClientPath, PathState, Reach, wall_time};
 use std::collections::BTreeMap;
 use std::fmt;
-use std::net::IpAddr;
 
 /// A relay agent or a direct link, with the servers that it reaches.
 #[derive(Clone, Debug)]
@@ -51,17 +50,13 @@ impl Relay {
         if !all && servers.clone().all(|(_, reach)| reach == Some(Reach::Receives)) {
             return None;
         }
-        let mapped = match path.address {
-            IpAddr::V4(address) => address.to_ipv6_mapped(),
-            IpAddr::V6(address) => address,
-        };
         let (settings, vpn) = (&globals.settings, path.vpn);
         let wall = |at| wall_time(at, globals).seconds();
         Some(Relay {
             path: *path,
             subnet: Cidr::of_subnet(settings, vpn, seen.subnet()?)?,
             vpn: ops_config::vpn_of_number(globals, vpn),
-            is_exempt: settings.single_server_relays.iter().any(|it| it.contains(mapped)),
+            is_exempt: settings.is_single_server_path(path.address),
             is_known: seen.is_known(),
             servers: servers.collect(),
             last_client: wall(seen.last()),

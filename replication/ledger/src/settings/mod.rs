@@ -320,6 +320,15 @@ impl Default for Settings {
 }
 
 impl Settings {
+    /// True if the relay agent or link with this address is declared to reach only one server.
+    pub fn is_single_server_path(&self, address: std::net::IpAddr) -> bool {
+        let mapped = match address {
+            std::net::IpAddr::V4(address) => address.to_ipv6_mapped(),
+            std::net::IpAddr::V6(address) => address,
+        };
+        self.single_server_relays.iter().any(|listed| listed.contains(mapped))
+    }
+
     /// This revision as the history keeps it.
     pub fn as_revision(&self) -> ConfigRevision {
         let (change, source) = (self.change.clone(), self.source.clone());

@@ -5,9 +5,9 @@ use crate::allocation::offers::Offers;
 use crate::context::DecisionContext;
 use crate::limits::WAITING_SECONDS_MAX;
 use crate::takeover::{JITTER_MILLIS, has_waited};
-use crate::v4::identity;
 use crate::v4::request::Request;
-use replication_ledger::{LedgerView, MemberId};
+use crate::v4::{identity, subnet_selection};
+use replication_ledger::{BindingState, LedgerView, MemberId, VpnAddress};
 use server_wire::Message;
 use std::net::Ipv4Addr;
 
@@ -16,11 +16,46 @@ use std::net::Ipv4Addr;
 // that the client has waited too long. If the owner is not reachable, others answer immediately.
 // Two answers do no harm.
 pub(crate) fn answers<V: LedgerView>(
-    message: &Message<'_>,
+    request: &Request<'_>,
     context: &DecisionContext<'_, V>,
 ) -> bool {
+    let message = request.message;
     message.header.secs >= context.settings().takeover_secs
         || !owner(message, context).is_some_and(|owner| context.leaves_to(owner))
+        || reaches_one_server(request, context)
+}
+
+/// True if the operator has declared that no other server receives this message.
+fn reaches_one_server<V: LedgerView>(
+    request: &Request<'_>,
+    context: &DecisionContext<'_, V>,
+) -> bool {
+    let settings = context.settings();
+    if settings.single_server_relays.is_empty() {
+        return false;
+    }
+    // An attached link is listed by its lowest subnet address, as in `cluster relays`.
+    let address = match request.is_relayed() {
+        true => Some(request.message.header.giaddr),
+        false => subnet_selection::select(request, context)
+            .and_then(|link| link.subnets().map(|subnet| subnet.prefix.address).min()),
+    };
+    address.is_some_and(|address| settings.is_single_server_path(address.into()))
+}
+
+/// True if this member granted the running lease that a relayed message renews.
+// [AV-Q7] A proxy sends renewals only to that server.
+pub(crate) fn has_granted<V: LedgerView>(
+    request: &Request<'_>,
+    context: &DecisionContext<'_, V>,
+) -> bool {
+    let ip = request.message.header.ciaddr;
+    let vpn = request.vpn.filter(|_| request.is_relayed() && !ip.is_unspecified());
+    vpn.and_then(|vpn| context.view.binding(VpnAddress { vpn, ip })).is_some_and(|lease| {
+        lease.promised_by == context.me.id
+            && lease.state == BindingState::Active
+            && (lease.client == request.client || lease.hardware == request.hardware)
+    })
 }
 
 /// Does the same as [`answers`] for a message that its client repeats until it has a reply.
@@ -30,7 +65,7 @@ pub(crate) fn answers_repeated<V: LedgerView>(
     context: &DecisionContext<'_, V>,
     offers: &mut Offers,
 ) -> bool {
-    answers(request.message, context) || {
+    answers(request, context) || {
         let records = || context.view.bindings_of_client(&request.client);
         has_waited((request.vpn, &request.client), records, context, offers)
     }

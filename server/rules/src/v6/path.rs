@@ -29,10 +29,19 @@ pub fn path_message<V: LedgerView>(
     };
     let link = Link::of(parsed, context)?;
     let subnet = link.subnets().map(|subnet| subnet.prefix.address).min()?;
-    // The source address of a relay agent may differ from server to server.
-    let named = Some(parsed.link_address());
-    let address = named.filter(|it| !it.is_unspecified() && !it.is_unicast_link_local());
-    let (address, is_direct) = (address.unwrap_or(subnet).into(), !parsed.is_relayed());
+    let (address, is_direct) = (address_of_path(parsed, link)?.into(), !parsed.is_relayed());
     let path = ClientPath { vpn: link.vpn, address, is_direct };
     Some(PathMessage { path, subnet: subnet.into(), client: client_hash(parsed.duid?), step })
+}
+
+/// Returns the address that names the client's relay agent or link: the link-address, or else the
+/// lowest subnet address. The source address of a relay agent may differ from server to server.
+pub(super) fn address_of_path(
+    parsed: &ParsedMessage<'_>,
+    link: Link<'_>,
+) -> Option<std::net::Ipv6Addr> {
+    let named = Some(parsed.link_address());
+    let named =
+        named.filter(|address| !address.is_unspecified() && !address.is_unicast_link_local());
+    named.or_else(|| link.subnets().map(|subnet| subnet.prefix.address).min())
 }

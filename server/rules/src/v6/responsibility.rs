@@ -5,12 +5,14 @@
 //!    knows that it was not promised.
 //! 3. Any other message is answered by the owner of the client's bucket. An isolated member that
 //!    can be outvoted leaves it to the majority, which has full lifetimes and the held prefixes.
+//!    Buckets do not apply to a relay agent in `single_server_relays`.
 //!
 //! The others answer if that member does not serve, or if the client has waited for
 //! `cluster.takeover`. With a quorum, the ledger refuses the lease of the second answer. Otherwise the
 //! lease that the client does not take runs out.
 
 use super::association::Association;
+use super::path::address_of_path;
 use super::request::Request;
 use crate::allocation::offers::Offers;
 use crate::context::DecisionContext;
@@ -78,8 +80,18 @@ fn is_for_another<V: LedgerView>(
         // A member that has lost its direct links does not count as serving, but answers relay agents.
         Some(owner) if is_first_request && is_not_lost(owner) => true,
         Some(owner) if context.serves_instead(owner) => true,
-        _ => bucket_owner(request, context).is_some_and(|owner| context.leaves_to(owner)),
+        _ => {
+            bucket_owner(request, context).is_some_and(|owner| context.leaves_to(owner))
+                && !reaches_one_server(request)
+        }
     }
+}
+
+/// True if the operator has declared that no other server receives this message.
+fn reaches_one_server(request: &Request<'_>) -> bool {
+    !request.settings.single_server_relays.is_empty()
+        && address_of_path(request.parsed, request.link)
+            .is_some_and(|address| request.settings.is_single_server_path(address.into()))
 }
 
 /// True if the client renews a lease that may expire before its retransmission is answered.

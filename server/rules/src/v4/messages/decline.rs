@@ -33,7 +33,7 @@ pub(super) fn decline<'m, V: LedgerView>(
     let named = message.server_identifier().ok_or(DropReason::OtherServer)?;
     match responsibility::addressee(named, request, context) {
         Addressee::Other => return Err(DropReason::OtherServer),
-        Addressee::Several if !responsibility::answers(message, context) => {
+        Addressee::Several if !responsibility::answers(request, context) => {
             return Err(DropReason::NotMyBucket);
         }
         Addressee::Several | Addressee::Me => {}

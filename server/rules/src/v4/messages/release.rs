@@ -30,7 +30,7 @@ pub(super) fn release<'m, V: LedgerView>(
         Addressee::Other => return Err(DropReason::OtherServer),
         // A relay agent may forward the message to all members. One of them records it.
         Addressee::Several
-            if request.came_to_several() && !responsibility::answers(message, context) =>
+            if request.came_to_several() && !responsibility::answers(request, context) =>
         {
             return Err(DropReason::NotMyBucket);
         }

@@ -66,7 +66,10 @@ pub(super) fn request<'m, V: LedgerView>(
     }
     // [H-49] A renewal is sent to one member, which answers, whatever the client's bucket is. If
     // several members receive the message, one of them answers.
-    if request.came_to_several() && !responsibility::answers_repeated(request, context, offers) {
+    if request.came_to_several()
+        && !responsibility::has_granted(request, context)
+        && !responsibility::answers_repeated(request, context, offers)
+    {
         return Err(DropReason::NotMyBucket);
     }
     other_key::recognize(request, context, offers);
@@ -143,7 +146,7 @@ fn select<'m, V: LedgerView>(
     let ours = offers.client_of(address, context.now) == Some(&request.client);
     // Several members share the identifier. The one that made the offer answers, or else the one
     // with the client's bucket [AV-Q7].
-    if addressee == Addressee::Several && !ours && !responsibility::answers(message, context) {
+    if addressee == Addressee::Several && !ours && !responsibility::answers(request, context) {
         return Err(DropReason::NotMyBucket);
     }
     let link = subnet_selection::select(request, context).ok_or(DropReason::NoSubnet)?;

@@ -198,13 +198,9 @@ fn a_client_of_another_servers_bucket_is_left_to_it_until_secs_says_otherwise() 
         Ask::init_reboot(1, address).secs(3),
         Gives(Ack, "10.0.0.10"),
     );
-    check(&mut fixture, "rebinding", Ask::rebinding(1, address), not_mine);
-    check(
-        &mut fixture,
-        "rebinding, secs",
-        Ask::rebinding(1, address).secs(9),
-        Gives(Ack, "10.0.0.10"),
-    );
+    check(&mut fixture, "rebinding our lease", Ask::rebinding(1, address), Gives(Ack, "10.0.0.10"));
+    check(&mut fixture, "rebinding", Ask::rebinding(1, ip("10.0.0.11")), not_mine);
+    check(&mut fixture, "rebinding, secs", Ask::rebinding(1, ip("10.0.0.11")).secs(9), Naks);
     check(&mut fixture, "renewing", Ask::renewing(1, address), Gives(Ack, "10.0.0.10"));
     // The bucket is that of the identifier if there is one. 01020000000001 is in bucket 14, and its
     // chaddr in bucket 133.
