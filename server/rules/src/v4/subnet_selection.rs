@@ -26,7 +26,7 @@ pub struct Link<'a> {
 
 impl<'a> Link<'a> {
     /// Returns its subnets. The one that the message names is first.
-    pub fn subnets(self) -> impl Iterator<Item = &'a Subnet> {
+    pub fn subnets(self) -> impl Iterator<Item = &'a Subnet> + Clone {
         self.positions.iter().filter_map(move |position| self.settings.subnets.get(*position))
     }
 

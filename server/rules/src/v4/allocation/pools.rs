@@ -14,7 +14,7 @@ pub(crate) struct Pool<'a> {
 /// Returns the pools that these classes may use, in the order of allocation. `subnets` are those
 /// that serve the client.
 pub(crate) fn permitted<'a>(
-    subnets: impl Iterator<Item = &'a Subnet>,
+    subnets: impl Iterator<Item = &'a Subnet> + Clone,
     classes: ClassSet,
 ) -> impl Iterator<Item = Pool<'a>> {
     let of_subnet = move |subnet: &'a Subnet, wants_class_pool: bool| {
@@ -29,6 +29,8 @@ pub(crate) fn permitted<'a>(
             })
         })
     };
-    // Pools for the client's classes come first. The others are left for clients without one.
-    subnets.flat_map(move |subnet| of_subnet(subnet, true).chain(of_subnet(subnet, false)))
+    // Pools for the client's classes come first, in all subnets of the link. The others are left
+    // for clients without one.
+    let of_classes = subnets.clone().flat_map(move |subnet| of_subnet(subnet, true));
+    of_classes.chain(subnets.flat_map(move |subnet| of_subnet(subnet, false)))
 }
