@@ -87,6 +87,13 @@ pub struct Findings {
     pub starved: StarvedPools,
 }
 
+impl Findings {
+    /// True if the DHCPv4 client is in a VPN other than the global one.
+    pub fn is_in_vpn(&self) -> bool {
+        self.subnet.is_some_and(|(vpn, _)| vpn != replication_ledger::VpnNumber::GLOBAL)
+    }
+}
+
 impl<'a, V: LedgerView> DecisionContext<'a, V> {
     pub(crate) fn globals(&self) -> &'a Globals {
         self.view.globals()

@@ -18,7 +18,7 @@ use crate::v4::dhcpd_line;
 use crate::v4::outcomes::PendingOutcome;
 use crate::v4::prefetch::prefetch_leases;
 use crate::v4::prober::ProbeResult;
-use crate::v4::reply_address::{answer_address, on_link, reply_address, routed};
+use crate::v4::reply_address::{answer_address, in_vpn, on_link, reply_address, routed};
 use crate::v4::routes::ReceivedOn;
 use replication_ledger::{Command, LedgerView, Octets, Settings};
 use replication_member::Observation;
@@ -228,6 +228,10 @@ fn process<P: LeaseBackend>(
         // A reply without an address to which it could go is broadcast.
         let yiaddr = if is_always_broadcast { Ipv4Addr::UNSPECIFIED } else { yiaddr };
         let to = reply_address(message, message_type, yiaddr, source_port, received_on.ports);
+        let to = match context.findings.get().is_in_vpn() {
+            true => in_vpn(to, message, source_port, received_on.ports),
+            false => to,
+        };
         match received_on.link {
             Some(_) => on_link(to, message),
             // Its subnet can overlap that of an attached link, as with a VPN or proxy ARP.

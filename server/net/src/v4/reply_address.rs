@@ -115,6 +115,23 @@ pub(crate) fn routed(address: ReplyAddress) -> ReplyAddress {
     }
 }
 
+/// Changes the address of a reply to a relayed client in a VPN.
+// [H-18] In the server's own routing table, its ciaddr may belong to another host.
+pub(crate) fn in_vpn(
+    address: ReplyAddress,
+    request: &Message<'_>,
+    source_port: u16,
+    ports: Ports,
+) -> ReplyAddress {
+    match request.header.giaddr {
+        giaddr if giaddr.is_unspecified() => address,
+        giaddr => ReplyAddress::Unicast(SocketAddrV4::new(
+            giaddr,
+            relay_port(request, source_port, ports),
+        )),
+    }
+}
+
 /// Returns `chaddr` if it is the Ethernet address of one host.
 fn ethernet_of(header: &Header) -> Option<EthernetAddress> {
     let octets: EthernetAddress = header.chaddr().try_into().ok()?;
