@@ -46,6 +46,12 @@ impl Request<'_> {
     }
 }
 
+/// True if clients or requestors send messages of this type to a server's UDP port.
+fn is_for_servers(message_type: MessageType) -> bool {
+    use MessageType::{Decline, Discover, Inform, LeaseQuery, Release, Request};
+    matches!(message_type, Discover | Request | Decline | Release | Inform | LeaseQuery)
+}
+
 /// Returns the type of a request that a server may answer. `None` for BOOTP. `numbers` are those of
 /// the drafts.
 pub(crate) fn type_of(
@@ -56,6 +62,12 @@ pub(crate) fn type_of(
         return Err(DropReason::NotRequest);
     }
     match (message.message_type(), message.message_type_number()) {
+        // Pre-RFC requestors use numbers that were later assigned to replies.
+        (Some(assigned), Some(number))
+            if number == numbers.lease_query && !is_for_servers(assigned) =>
+        {
+            Ok(Some(MessageType::DraftLeaseQuery))
+        }
         (Some(assigned), _) => Ok(Some(assigned)),
         (None, None) if message.is_bootp() => Ok(None),
         (None, Some(number)) if number == numbers.lease_query => {
