@@ -102,11 +102,15 @@ fn a_decline_names_its_address_in_option_50_and_its_server() -> Result<()> {
     let held = client.obtain(&relay)?.yiaddr;
     let by_ciaddr = client.message(kind::DECLINE).with(option::SERVER_ID, server_id()?.octets());
     relay.stays_silent(&Packet { ciaddr: held, ..by_ciaddr })?;
-    let of_nobody = client.message(kind::DECLINE).with(option::REQUESTED_ADDRESS, held.octets());
-    relay.stays_silent(&of_nobody)?;
     relay.stays_silent(&client.decline(held, Ipv4Addr::new(203, 0, 113, 1)))?;
     let offer = relay.exchange(&client.discover(), TIMEOUT)?;
     ensure!(offer.yiaddr == held, "{held} was given up");
+    // lwIP omits option 54.
+    let of_nobody = client.message(kind::DECLINE).with(option::REQUESTED_ADDRESS, held.octets());
+    relay.stays_silent(&of_nobody)?;
+    tests::wait::until("another offer", TIMEOUT, || {
+        relay.exchange(&client.discover(), TIMEOUT).ok().filter(|offer| offer.yiaddr != held)
+    })?;
     Ok(())
 }
 

@@ -19,8 +19,8 @@ use crate::v4::parsed_message::RelayOptions;
 use crate::v4::request::Request;
 use crate::v4::subnet_selection;
 use crate::why::drop_reason::DropReason;
-use replication_ledger::{Binding, LedgerView, Settings, VpnAddress};
-use server_wire::Message;
+use replication_ledger::{Binding, LedgerView, Reserved, Settings, VpnAddress, VpnNumber};
+use server_wire::{Message, MessageType};
 use std::net::Ipv4Addr;
 
 /// Checks that a relay agent wrote giaddr and option 82. Option 82 without a giaddr is hidden
@@ -80,9 +80,30 @@ pub(crate) fn check_place<V: LedgerView>(
         is_on_link()
     } else {
         // The message is a unicast of the client, or of its relay agent.
-        request.arrival.source == address.ip || request.arrival.source == binding.giaddr
+        request.arrival.source == address.ip
+            || request.arrival.source == binding.giaddr
+            || is_release_of_listed_relay(binding, request, context)
     };
     if is_there { Ok(()) } else { Err(DropReason::NotFromClient) }
+}
+
+/// True if a relay agent in `permitted_relays` releases a relayed lease for its subscriber. A BNG
+/// may do that from its uplink address, and without giaddr.
+fn is_release_of_listed_relay<V: LedgerView>(
+    binding: &Binding,
+    request: &Request<'_>,
+    context: &DecisionContext<'_, V>,
+) -> bool {
+    let (settings, source) = (context.settings(), request.arrival.source);
+    // A listed network may include clients, which must not release their neighbours' leases.
+    let is_client = [VpnNumber::GLOBAL, binding.address.vpn].into_iter().any(|vpn| {
+        let address = VpnAddress { vpn, ip: source };
+        settings.in_pool(address) || Reserved::of(context.view, address).is_some()
+    });
+    request.message.message_type() == Some(MessageType::Release)
+        && !binding.giaddr.is_unspecified()
+        && settings.packet_rules.permitted_relays.iter().any(|listed| listed.contains(source))
+        && !is_client
 }
 
 #[cfg(test)]

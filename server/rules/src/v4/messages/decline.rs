@@ -30,8 +30,13 @@ pub(super) fn decline<'m, V: LedgerView>(
 ) -> Decided<'m> {
     let message = request.message;
     let address = message.requested_ip_address().ok_or(DropReason::NoRequestedAddress)?;
-    let named = message.server_identifier().ok_or(DropReason::OtherServer)?;
-    match responsibility::addressee(named, request, context) {
+    let addressee = match message.server_identifier() {
+        Some(named) => responsibility::addressee(named, request, context),
+        // lwIP omits option 54. The message is then for the server that has the lease.
+        None if request.came_to_several() => Addressee::Several,
+        None => Addressee::Other,
+    };
+    match addressee {
         Addressee::Other => return Err(DropReason::OtherServer),
         Addressee::Several if !responsibility::answers(request, context) => {
             return Err(DropReason::NotMyBucket);

@@ -221,6 +221,8 @@ mod policy_tests;
 #[cfg(test)]
 mod probe_tests;
 #[cfg(test)]
+mod provider_tests;
+#[cfg(test)]
 mod rapid_commit_tests;
 #[cfg(test)]
 mod tests;

@@ -61,7 +61,7 @@ pub(super) fn request<'m, V: LedgerView>(
     offers: &mut Offers,
 ) -> Decided<'m> {
     let (state, address) = state_of(request)?;
-    if state == RequestState::Selecting {
+    if state == RequestState::Selecting || accepts_offer_in_ciaddr(request, context, offers) {
         return select(request, address, context, offers);
     }
     // [H-49] A renewal is sent to one member, which answers, whatever the client's bucket is. If
@@ -116,6 +116,25 @@ fn state_of(request: &Request<'_>) -> Result<(RequestState, Ipv4Addr), DropReaso
         Some(_) => Ok((RequestState::Selecting, address)),
         None => Ok((RequestState::InitReboot, address)),
     }
+}
+
+/// True if a client in SELECTING state has put the offered address into ciaddr, against table 4.
+fn accepts_offer_in_ciaddr<V: LedgerView>(
+    request: &Request<'_>,
+    context: &DecisionContext<'_, V>,
+    offers: &Offers,
+) -> bool {
+    let (message, ip) = (request.message, request.message.header.ciaddr);
+    let Some(vpn) = request.vpn.filter(|_| message.server_identifier().is_some()) else {
+        return false;
+    };
+    let address = VpnAddress { vpn, ip };
+    // Some clients also send option 54 when they renew.
+    let is_leased = |binding: &Binding| binding.state == BindingState::Active;
+    request.came_to_several()
+        && message.requested_ip_address().is_none_or(|requested| requested == ip)
+        && offers.client_of(address, context.now) == Some(&request.client)
+        && !binding_of(request, address, context).is_some_and(is_leased)
 }
 
 /// SELECTING: the client has accepted an offer, from this server or another one.
@@ -293,6 +312,12 @@ fn verify<'m, V: LedgerView>(
             // [AV-Q13] Without a reply, it would use the address until its lease expires.
             return nak(HELD_BY_ANOTHER);
         }
+        if state != RequestState::InitReboot
+            && is_of_another_device(address, subnet, request, context)
+        {
+            // [H-50] Without a reply, both devices would keep using the address.
+            return nak(HELD_BY_ANOTHER);
+        }
         if knows && subnet.clients.authoritative == Authoritative::Clients {
             // The operator has configured that there is no other server.
             return nak(UNKNOWN_CLIENT);
@@ -311,6 +336,27 @@ fn verify<'m, V: LedgerView>(
     let lease_seconds = granted(&parameters.lease_times(), message.lease_time_seconds());
     let intent = promise(request, grant(lease_seconds), context);
     Ok(if adoption.is_some() { proposed_as(Command::Adopt, intent) } else { intent })
+}
+
+/// True if the address is certainly leased to another device, and a DHCPNAK can reach this one.
+// [AV-I3] [H-47] A member without a quorum, or one that may lack leases, is not certain.
+fn is_of_another_device<V: LedgerView>(
+    address: VpnAddress,
+    subnet: &Subnet,
+    request: &Request<'_>,
+    context: &DecisionContext<'_, V>,
+) -> bool {
+    let is_foreign = |lease: &Binding| {
+        lease.state == BindingState::Active
+            && lease.until > context.now
+            && lease.hardware != request.hardware
+    };
+    // The DHCPNAK for a unicast would be routed to the address, and so to its rightful holder.
+    request.came_to_several()
+        && context.mode.commits()
+        && subnet.clients.authoritative != Authoritative::Nothing
+        && context.view.binding(address).is_some_and(is_foreign)
+        && !context.knowledge.gaps(context.globals(), false).may_lack_leases()
 }
 
 /// Replaces the `Bind` of an intent by another command with the same content.

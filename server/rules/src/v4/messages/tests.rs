@@ -378,7 +378,7 @@ fn leases_are_extended_for_their_client_only() {
     assert_eq!(binding.until, fixture.now.lease_end(LEASE_SECONDS));
     let unknown = Drops(DropReason::UnknownClient);
     check(&mut fixture, "another's, renewing", Ask::renewing(2, address), unknown);
-    check(&mut fixture, "another's, rebinding", Ask::rebinding(2, address), unknown);
+    check(&mut fixture, "another's, rebinding", Ask::rebinding(2, address), Naks);
     fixture.obtain(2);
     check(&mut fixture, "a known client's, rebinding", Ask::rebinding(2, address), Naks);
     check(&mut fixture, "a known client's, renewing", Ask::renewing(2, address), Naks);
