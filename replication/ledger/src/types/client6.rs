@@ -82,6 +82,13 @@ impl ClientKey {
         self.identity_kind() == Some(BY_INTERFACE_ID)
     }
 
+    /// Returns the link-address and the Interface-Id of a key that consists of them.
+    pub fn relay_interface(&self) -> Option<(Ipv6Addr, &[u8])> {
+        let rest = self.octets().get(3..).filter(|_| self.names_relay_interface())?;
+        let (link, id) = rest.split_first_chunk::<16>()?;
+        Some((Ipv6Addr::from(*link), id))
+    }
+
     /// The variant of [`Identity6`] that the key was made from. None for IPv4.
     pub(crate) fn identity_kind(&self) -> Option<u8> {
         self.octets().get(2).copied().filter(|_| self.is_ipv6())

@@ -26,6 +26,12 @@ pub(crate) fn end_declined<V: LedgerView>(
     Command::Release { address, client, base_index }
 }
 
+fn remote_id_names_link(lease: &replication_ledger::Details6) -> bool {
+    let code = server_wire::v6::OptionCode::REMOTE_ID.0;
+    let hops = Vec::from_iter(lease.path().hops().map(|hop| (hop.link_address, hop.option(code))));
+    crate::v6::cisco_remote_id::names_link(hops.into_iter().rev())
+}
+
 /// True if the client may put one more address into quarantine.
 ///
 /// Without the limit one client could empty a pool, by accepting and declining one address after
@@ -43,6 +49,7 @@ fn is_within_limits<V: LedgerView>(
     let share = (pool_len / 4).max(DECLINED_BY_CLIENT_MAX as u64);
     let line_max = match line {
         Line::Unnamed(_) | Line::Unnamed6(_) => share,
+        _ if binding.ipv6().is_some_and(remote_id_names_link) => share,
         _ => share.min(DECLINED_PER_LINE_MAX),
     };
     let of_line = u64::from(context.view.counts_of_line(vpn, line).declined);

@@ -11,6 +11,7 @@
 mod allocation;
 mod answer;
 mod association;
+pub(crate) mod cisco_remote_id;
 mod classes;
 mod http_boot;
 pub(crate) mod index;
@@ -22,6 +23,7 @@ mod parameters;
 mod parsed_message;
 mod path;
 mod reconfigure;
+mod redundant_routers;
 mod reply;
 mod request;
 mod responsibility;

@@ -90,6 +90,15 @@ impl<'m> ParsedMessage<'m> {
         self.remote_id
     }
 
+    /// True if the Remote-ID is known to name a whole link instead of a subscriber line.
+    pub(crate) fn remote_id_names_link(&self) -> bool {
+        let layers = self.packet.layers.outwards();
+        super::cisco_remote_id::names_link(
+            layers
+                .map(|layer| (layer.header.link_address, layer.options.get(OptionCode::REMOTE_ID))),
+        )
+    }
+
     /// Returns the innermost link-address that is not zero, or else zero.
     pub fn link_address(&self) -> Ipv6Addr {
         self.packet.layers.link_address().unwrap_or(Ipv6Addr::UNSPECIFIED)

@@ -2,6 +2,7 @@
 
 use super::link::Link;
 use super::parsed_message::ParsedMessage;
+use super::redundant_routers;
 use crate::context::DecisionContext;
 use crate::policy::classes::ClassSet;
 use crate::policy::given_names::GivenNames;
@@ -27,6 +28,8 @@ pub(super) struct Request<'m> {
     pub(super) link: Link<'m>,
     /// Empty if no source of `mac_from` has one.
     pub(super) hardware: HardwareAddress,
+    /// The link-address in the key of the client's leases, if that is another router's.
+    first_router: Option<Ipv6Addr>,
     pub(super) given_names: GivenNames<'m>,
     /// This and the following fields are known after [`Request::recognize`].
     pub(super) host: Option<&'m Host>,
@@ -62,6 +65,7 @@ impl<'m> Request<'m> {
             server_duid,
             link,
             hardware,
+            first_router: redundant_routers::first_router(parsed, link, context),
             given_names: GivenNames { hosts: context.view.hosts(), index: context.index },
             host: None,
             reservations: Vec::new(),
@@ -114,9 +118,10 @@ impl<'m> Request<'m> {
             IdentifyBy::SubscriberId => {
                 parsed.subscriber_id.map(|id| (Identity6::SubscriberId(id), id))
             }
-            IdentifyBy::InterfaceId => parsed
-                .interface_id()
-                .map(|id| (Identity6::InterfaceId(self.link_address(), id), id)),
+            IdentifyBy::InterfaceId => parsed.interface_id().map(|id| {
+                let router = self.first_router.unwrap_or_else(|| self.link_address());
+                (Identity6::InterfaceId(router, id), id)
+            }),
         };
         chosen.filter(|(_, octets)| !octets.is_empty())
     }

@@ -579,9 +579,10 @@ table! {
         "The subscriber line has reached the `clients6.prefixes_per_line` or \
          `clients6.addresses_per_line` limit. The defaults are half of the link's pools, within 4 \
          to 8 prefixes and 16 to 128 addresses. \
-         Release one of the line's leases, or raise the limit. If the subscriber's router was \
-         replaced, set `clients6.identify_by` to identify clients by subscriber line, so that a \
-         new router takes over the old router's leases.";
+         If the relay agent sends one Remote-ID for many subscribers, such as a whole VLAN, set the \
+         limit to 0. Otherwise, release one of the line's leases, or raise the limit. Use \
+         `clients6.identify_by` for replaced routers only if each line has a single router, because \
+         all routers with the same identifier get the same prefix.";
     /// The message has more IAs of one type than get a lease.
     TooManyIas => "too_many_ias": Deliberate,
         "The client requested more addresses or prefixes than allowed. A client that is identified \

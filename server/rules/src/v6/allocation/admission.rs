@@ -123,7 +123,8 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         let rules = &request.link.named.clients;
         let has_limit = self.line_limit_of_class().is_some()
             || rules.addresses_per_line_max.or(rules.prefixes_per_line_max).is_some();
-        let remote_id = request.parsed.remote_id().filter(|id| has_limit || !id.is_empty());
+        let names_line = |id: &[u8]| !id.is_empty() && !request.parsed.remote_id_names_link();
+        let remote_id = request.parsed.remote_id().filter(|id| has_limit || names_line(id));
         let line_id = self.subscriber().filter(|_| !has_limit).or(remote_id);
         // Most relay agents send one Interface-Id for a whole link, whose clients need many offers.
         let interface_id = request.parsed.interface_id().filter(|_| has_limit || line_id.is_some());
@@ -140,6 +141,7 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
             (_, Some(max)) => Some(Limit::configured(max)),
             // An empty Remote-ID identifies no line.
             (Line::Remote([]) | Line::CircuitOfRemote([], _), None) => None,
+            (_, None) if self.request.parsed.remote_id_names_link() => None,
             // A subscriber is one client, whatever DUIDs it sends.
             (_, None) if self.subscriber().is_some() => None,
             (_, None) => {

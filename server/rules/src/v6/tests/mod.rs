@@ -9,6 +9,7 @@ mod leasequery;
 mod messages;
 mod names;
 mod options;
+mod relay_agents;
 mod transfers;
 
 use super::fixture::*;
