@@ -9,7 +9,7 @@ use crate::http::state::Api;
 use crate::monitor::overview::Currency;
 use axum::Json;
 use axum::extract::State;
-use ops_api::redundancy::{ObstacleKind, REDUNDANCY_PATH, Redundancy};
+use ops_api::redundancy::{REDUNDANCY_PATH, Redundancy};
 use ops_api::tokens::Permission::Read;
 use replication_ledger::{LedgerView, MemberId};
 
@@ -36,27 +36,5 @@ pub(super) async fn check_drain(api: &Api, member: MemberId) -> Result<(), ApiEr
     let overview = api.monitor.overview(Currency::Certain).await;
     let mut checks = overview.assessment.redundancy.members.iter();
     let Some(check) = checks.find(|check| check.member == member.0) else { return Ok(()) };
-    let remaining = [
-        ObstacleKind::Family,
-        ObstacleKind::Relay,
-        ObstacleKind::CannotServe,
-        ObstacleKind::AtRisk,
-        ObstacleKind::UnknownState,
-    ];
-    match check.obstacles.iter().find(|it| remaining.contains(&it.kind)) {
-        None => Ok(()),
-        Some(obstacle) => Err(ApiError::NotNow {
-            reason: format!(
-                "clients {} lose service if {} were drained. {}. {} To drain the server \
-                 anyway, add --force",
-                match obstacle.kind {
-                    ObstacleKind::AtRisk | ObstacleKind::UnknownState => "might",
-                    _ => "would",
-                },
-                check.name,
-                obstacle.title,
-                obstacle.advice
-            ),
-        }),
-    }
+    check.drain_refusal().map_or(Ok(()), |reason| Err(ApiError::NotNow { reason }))
 }
