@@ -5,6 +5,7 @@ use crate::client::{AdminClient, AdminTarget, RequestRefused};
 use crate::commands::record_file::{
     CheckedFile, FileFormat, InputFile, OutputFile, Records, next_batch,
 };
+use crate::terminal::plural::counted;
 use crate::terminal::progress::CommandProgress;
 use anyhow::{Result, ensure};
 use clap::{Args, ValueEnum};
@@ -71,7 +72,7 @@ pub(super) fn import(arguments: &ImportArguments) -> Result<()> {
     {
         ensure!(problems.is_empty(), arguments.input.refusal(&problems));
     }
-    println!("{read} hosts read, {} added or changed", changed?);
+    println!("{} read, {} added or changed", counted(read, "host"), changed?);
     Ok(())
 }
 
