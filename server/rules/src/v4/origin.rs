@@ -100,10 +100,15 @@ fn is_release_of_listed_relay<V: LedgerView>(
         let address = VpnAddress { vpn, ip: source };
         settings.in_pool(address) || Reserved::of(context.view, address).is_some()
     });
+    let is_neighbour =
+        settings.subnet_of(binding.address).is_some_and(|subnet| subnet.prefix.contains(source));
+    // Importers write 0.0.0.0/0, which names no relay agent.
+    let mut listed = settings.packet_rules.permitted_relays.iter().filter(|prefix| prefix.len > 0);
     request.message.message_type() == Some(MessageType::Release)
         && !binding.giaddr.is_unspecified()
-        && settings.packet_rules.permitted_relays.iter().any(|listed| listed.contains(source))
+        && listed.any(|prefix| prefix.contains(source))
         && !is_client
+        && !is_neighbour
 }
 
 #[cfg(test)]

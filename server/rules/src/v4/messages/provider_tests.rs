@@ -78,14 +78,15 @@ fn a_relayed_decline_needs_no_option_54_but_must_come_from_the_holder() {
 #[test]
 fn a_listed_relay_agent_releases_without_giaddr_and_a_neighbour_does_not() {
     let uplink = ip("10.200.0.1");
+    let listed = |address, len| vec![Prefix { address: ip(address), len }];
     for (permitted, is_listed) in
-        [(vec![Prefix { address: ip("10.0.0.0"), len: 8 }], true), (vec![], false)]
+        [(listed("10.0.0.0", 8), true), (listed("0.0.0.0", 0), false), (Vec::new(), false)]
     {
         let mut fixture = changed(|settings| settings.packet_rules.permitted_relays = permitted);
         let (address, neighbour) = (fixture.obtain(1), fixture.obtain(2));
         let release = Ask::new(Release, 1).ciaddr(address).giaddr(Ipv4Addr::UNSPECIFIED);
         assert_eq!(ends_lease(&mut fixture, &release, uplink), is_listed);
-        for source in [neighbour, ip("10.0.0.200"), ip("198.51.100.1")] {
+        for source in [neighbour, ip("10.0.0.200"), ip("10.0.0.5"), ip("198.51.100.1")] {
             assert!(!ends_lease(&mut fixture, &release, source), "{source}");
         }
     }
