@@ -20,8 +20,11 @@ if [ -d $data ] && { [ ! -d $data/restoring ] || [ -e $data/identity ]; }; then
   files=$(find $data/ -mindepth 1 -maxdepth 1 ! -name lost+found)
 fi
 
+# An empty database can have older data beside it, during a repair or a rejoin.
+set_aside=$(find $data/ -maxdepth 1 \( -name damaged -o -name 'former-member-*' \) 2>/dev/null || true)
+
 if status=$(leasehold cluster status --data $data --output json 2>/dev/null); then
-  if reports '"cluster": null,' && reports '"last_log_index": 0,' && [ ! -e $data/damaged ]; then
+  if reports '"cluster": null,' && reports '"last_log_index": 0,' && [ -z "$set_aside" ]; then
     state=waiting
   elif reports '"mode": "(quorum|sole)"'; then
     state=quorum

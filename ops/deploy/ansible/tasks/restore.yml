@@ -44,7 +44,7 @@
         {{ command }} --config /etc/leasehold/member.toml --yes {{ leasehold_restore_options | default('') }} ||
           { rm /etc/leasehold/restored-backup; exit 1; }
 
-  always:
+    # Not in an `always` section, which would let the other members continue after a failure.
     - name: Delete the copy of the backup
       ansible.builtin.file:
         path: /var/cache/leasehold.backup
