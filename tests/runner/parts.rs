@@ -459,7 +459,7 @@ pub(crate) const PARTS: &[Part] = &[
     },
     Part {
         name: "packages",
-        about: "the optimized packages: lintian, a deployment's life, containers and QEMU (TRAINING)",
+        about: "optimized packages: lintian, a deployment's life, containers and QEMU (TRAINING)",
         steps: &[Script(
             "packages",
             "ops/deploy/build.sh && \

@@ -12,12 +12,13 @@ requestor=$work/requestor/usr/bin
 
 cat >"$work/dhclient-script" <<'END'
 #!/bin/sh
+[ "$reason" = "${WANTED:-$reason}" ] || exit 0
 case $reason in
-  BOUND | REBOOT)
+  BOUND | REBOOT | RENEW)
     ip address replace "$new_ip_address/$new_subnet_mask" dev "$interface"
     echo "$new_ip_address" >"$RESULT"
     ;;
-  BOUND6 | REBIND6)
+  BOUND6 | RENEW6)
     ip address replace "$new_ip6_address/128" dev "$interface" nodad
     echo "$new_ip6_address" >"$RESULT"
     ;;
@@ -60,7 +61,8 @@ add_relayed_clients() {
     >"$work/dhcrelay6.out" 2>&1 &
 }
 
-# run_dhclient CLIENT FAMILY: runs dhclient until a server has granted or confirmed its address.
+# run_dhclient CLIENT FAMILY [REASON]: runs dhclient until a server has granted or confirmed its address, or until
+# it calls its script for this reason.
 run_dhclient() {
   local state=$work/$1-$2 process status=0 options=()
   rm -f "$state.address"
@@ -68,7 +70,7 @@ run_dhclient() {
   # This DUID does not depend on the lease file.
   [ "$2" = 4 ] || options=(-D LL)
   ip netns exec "$lab-$1" dhclient "-$2" -d -v "${options[@]}" --no-pid -cf "$work/dhclient.conf" -lf "$state.leases" \
-    -sf "$work/dhclient-script" -e "RESULT=$state.address" eth1 >"$state.log" 2>&1 &
+    -sf "$work/dhclient-script" -e "RESULT=$state.address" -e "WANTED=${3:-}" eth1 >"$state.log" 2>&1 &
   process=$!
   until_true test -s "$state.address" || status=1
   kill $process
@@ -77,6 +79,26 @@ run_dhclient() {
   grep -Eq '^DHCPACK|^RCV: Reply' "$state.log" || status=1
   [ $status = 0 ] || { echo "$1 got no IPv$2 lease:"; tail "$state.log"; } >&2
   return $status
+}
+# Leaves a relayed DHCPv4 client running. It renews by unicast every few seconds, and writes CLIENT.renewed if it can.
+keep_renewing() {
+  { cat "$work/dhclient.conf"; echo "supersede dhcp-renewal-time 4;"; } >"$work/renewing.conf"
+  ip -n "$lab-$1" route replace default via 10.16.0.1
+  ip -n "$lab-router" route replace "${leased[$1 4]}" dev "${lines[$1]}"
+  ip netns exec "$lab-$1" dhclient -4 -d -v --no-pid -cf "$work/renewing.conf" -lf "$work/$1-4.leases" \
+    -sf "$work/dhclient-script" -e "RESULT=$work/$1.renewed" -e WANTED=RENEW eth1 >"$work/renewing.out" 2>&1 &
+  renewing=$!
+  until_true test -s "$work/$1.renewed"
+}
+stop_renewing() {
+  kill "$renewing"
+  wait "$renewing" || true
+}
+# A DHCPv6 client that restarts only confirms its link. It states its lease at T1, which this brings forward.
+renew6() {
+  sed -i 's/^\( *renew\) [0-9]*;/\1 1;/' "$work/$1-6.leases"
+  run_dhclient "$1" 6 RENEW6
+  same "$(<"$work/$1-6.address")" "${leased[$1 6]}"
 }
 # Starts all clients in both families. Each must get the address that it had before, if any.
 clients_are_served() {
@@ -108,13 +130,15 @@ query() { PATH=$requestor:$PATH at router bash -ec "$1"; }
 # line_is_known CLIENT FAMILY SERVER TRANSPORT
 line_is_known() {
   local address=${leased[$1 $2]} line=${lines[$1]} request="--ip ${leased[$1 $2]} --source-port 0" reply index
-  [ "$4" = udp ] || request=--all
+  [ "$4" = udp ] || request="--all --attempts 1"
   if [ "$2" = 6 ]; then
     # dhcrelay's interface-id is the line's number, as four bytes in the machine's order.
     index=$(line_number "$line")
     line=0x$(python3 -c 'import struct, sys; print(struct.pack("=I", int(sys.argv[1])).hex())' "$index")
   fi
-  reply=$(query "leasehold leasequery --server $3 --$4 $request --timeout 10s --output json")
+  # After a restore, a server sends the leases that it has, and then reports that it may lack others.
+  reply=$(query "leasehold leasequery --server $3 --$4 $request --timeout 10s --output json" 2>"$work/query.out") ||
+    { [[ ${was_restored:-} && $4 = tcp ]] && grep -q "may lack some leases" "$work/query.out"; } || return
   jq --exit-status --arg ip "$address" --arg line "$line" \
     'any((.ip // .prefix) == $ip and .state == "active" and (.circuit_id // .interface_id) == $line)' \
     <<<"$reply" >/dev/null ||

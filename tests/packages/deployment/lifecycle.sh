@@ -75,7 +75,7 @@ clients_are_served
 [[ ${leased[one 4]} == 10.16.* && ${leased[one 6]} == 2001:db8:16:0:1:* ]]
 all_is_well
 features_work one
-same "$(query "$(block "Test leasequery")" | grep -cwF -e "${leased[one 4]}" -e "${leased[one 6]}")" 2
+same "$(query "$(block "Test leasequery")" 2>"$work/query.out" | grep -cwF -e "${leased[one 4]}" -e "${leased[one 6]}")" 2
 until_true has_samples 'count(leasehold_backup_last_success_timestamp_seconds{kind="scheduled"} > 0) == 2'
 cluster=$(cluster_shows dhcp-a .cluster)
 
@@ -120,6 +120,7 @@ fetch_backup dhcp-b
 clients+=(late)
 clients_are_served
 features_work late
+keep_renewing late
 no_secret_was_shown
 no_critical_alert_has_fired
 
@@ -130,6 +131,7 @@ no_critical_alert_has_fired
 
 check "lose all disks"
 lose_disks "${members[@]}"
+rm "$work/late.renewed"
 refuses "no server has its data.*--extra-vars leasehold_restore=FILE"
 for name in "${members[@]}"; do fails on "$name" test -e /etc/leasehold; done
 # This shows that the earlier checks would have seen a critical alert.
@@ -143,7 +145,7 @@ for name in "${members[@]}"; do
   same "$(member_names "$name")" "${members[*]}"
 done
 same "$(cluster_shows dhcp-a 'any(.waits[]; .kind == "unseen_leases")')" true
-clients=(office one two)
+clients=(office one two) was_restored=yes
 lines_are_known
 
 check "a second restore changes nothing"
@@ -154,10 +156,14 @@ changed_nothing
 same "$(invocations)" "$before"
 
 check "resume"
+fails test -e "$work/late.renewed"
 control "$(block "Restore a lost cluster" 2)"
 install_monitoring_files "$controller"
 all_is_well
-# The backup lacks the leases of `late`, which asks for its addresses again.
+# The backup lacks the leases of `late`, which gets them back by renewing.
+until_true grep -qxF "${leased[late 4]}" "$work/late.renewed"
+stop_renewing
+renew6 late
 clients+=(late)
 clients_are_served
 clients+=(new)
@@ -168,6 +174,6 @@ same "$(kea dhcp-b 4 reservation-get "{$reservation}")" 0
 same "$(cluster_shows dhcp-a .conflicts)" 0
 fetch_backup dhcp-a
 no_secret_was_shown
-until_true fails has_samples 'ALERTS{severity="critical"}'
+until_true has_samples 'absent(ALERTS{alertname="LeaseholdNoServerServing"})'
 
 echo "lifecycle: all checks passed in $SECONDS s"

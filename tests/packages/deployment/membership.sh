@@ -102,6 +102,7 @@ set_variables "${backups[@]}"
 check "a restore does not readmit a removed member"
 fails play "${restore[@]}"
 said "Cannot restore on dhcp-a, because it was removed"
+fails on witness systemctl is-active --quiet leasehold
 fails play "${restore[@]}" --extra-vars "leasehold_restore_on=dhcp-b leasehold_resume=true"
 said "dhcp-a was removed from the cluster, and the playbook does not readmit it"
 same "$(cluster_shows witness .cluster)" "$cluster"

@@ -47,8 +47,8 @@ for name in witness dhcp-b dhcp-a; do
   member_file "$name" | on "$name" tee /etc/leasehold/member.toml >/dev/null
   [ "$name" = witness ] || block "Deploy with Ansible" 2 | on "$name" tee /etc/leasehold/network.toml >/dev/null
   on "$name" cp /exchange/cluster.secret /etc/leasehold/tls
-  on "$name" leasehold config check --member /etc/leasehold/member.toml
-  on "$name" bash -ec "$(block "$section" 3)"
+  on "$name" leasehold config check --member /etc/leasehold/member.toml >/dev/null
+  on "$name" bash -ec "$(block "$section" 3)" 2>"$work/start.out"
 done
 for name in "${members[@]}"; do until_true on "$name" leasehold cluster can-stop; done
 
