@@ -16,7 +16,7 @@ use crate::own_host::Host;
 const ADDRESSES: [&str; 3] = ["192.0.2.1", "192.0.2.2", "198.51.100.3"];
 
 /// Forms a cluster whose members get their addresses only when they join.
-fn cluster_by_name(host: &Host) -> Result<Cluster> {
+fn cluster_by_name(host: &Host, admin_of_third: &str) -> Result<Cluster> {
     let mut cluster = Cluster::unformed(3, false)?;
     let [hosts, wrapper] = ["hosts", "wrapper"].map(|name| cluster.folder().join(name));
     let lines = (1..).zip(ADDRESSES).map(|(id, address)| format!("{address} m{id}.test\n"));
@@ -32,8 +32,9 @@ fn cluster_by_name(host: &Host) -> Result<Cluster> {
         let (peer, admin) = (member.addresses.peer, member.addresses.admin);
         let advertised = format!("advertise = \"m{}.test:{}\"", member.id, peer.port());
         configure(member, &format!("advertise = \"{peer}\""), &advertised)?;
-        for listen in [peer, admin] {
-            configure(member, &format!("\"{listen}\""), &format!("\"0.0.0.0:{}\"", listen.port()))?;
+        let admin_address = if place == 2 { admin_of_third } else { "0.0.0.0" };
+        for (listen, ip) in [(peer, "0.0.0.0"), (admin, admin_address)] {
+            configure(member, &format!("\"{listen}\""), &format!("\"{ip}:{}\"", listen.port()))?;
         }
         member.live_in(host.namespace.clone());
         member.install(&wrapper);
@@ -51,23 +52,51 @@ fn cluster_by_name(host: &Host) -> Result<Cluster> {
     Ok(cluster)
 }
 
+/// True if curl can verify the member at this address with a CA file in the cluster's folder.
+fn answers(
+    host: &Host,
+    cluster: &Cluster,
+    member: &MemberProcess,
+    address: &str,
+    ca: &str,
+) -> bool {
+    let curl = format!(
+        "{} curl --silent --max-time 30 --noproxy '*' --cacert {ca} --output /dev/null \
+         --write-out '%{{http_code}}' https://{address}:{}/livez",
+        host.namespace.prefix().join(" "),
+        member.addresses.admin.port()
+    );
+    shell(cluster.folder(), &curl).is_ok_and(|status| status == "200")
+}
+
+#[test]
+#[ignore = "test-system: needs root and curl"]
+fn a_server_with_its_own_ca_is_reported_and_switches_when_its_address_is_added() -> Result<()> {
+    let host = Host::new("own-ca")?;
+    let cluster = cluster_by_name(&host, ADDRESSES[2])?;
+    let (first, third) = (&cluster.members[0], &cluster.members[2]);
+    let is_reported = || {
+        let status = first.command(&["status"]).map(|output| output.stdout).unwrap_or_default();
+        String::from_utf8_lossy(&status).contains("CA does not cover 198.51.100.3")
+    };
+    wait::until("the notice", wait::TIMEOUT, || is_reported().then_some(()))?;
+    first.succeed(&["cluster", "certificates", "--add-name", "198.51.100.0/24"])?;
+    save_authority(first, cluster.folder())?;
+    wait::until("a certificate of the cluster's CA", wait::TIMEOUT, || {
+        (answers(&host, &cluster, third, ADDRESSES[2], "ca.pem") && !is_reported()).then_some(())
+    })?;
+    third.succeed(&["cluster", "status"]).map(drop)
+}
+
 #[test]
 #[ignore = "test-system: needs root and curl"]
 fn an_address_outside_the_ca_is_reported_and_can_be_added_without_breaking_callers() -> Result<()> {
     let host = Host::new("ca-addresses")?;
-    let cluster = cluster_by_name(&host)?;
+    let cluster = cluster_by_name(&host, "0.0.0.0")?;
     let (folder, [first, second, third]) = (cluster.folder(), &cluster.members[..]) else {
         anyhow::bail!("there are three members");
     };
-    let answers = |member: &MemberProcess, address: &str, authority: &str| {
-        let curl = format!(
-            "{} curl --silent --max-time 30 --noproxy '*' --cacert {authority} --output /dev/null \
-             --write-out '%{{http_code}}' https://{address}:{}/livez",
-            host.namespace.prefix().join(" "),
-            member.addresses.admin.port()
-        );
-        shell(folder, &curl).is_ok_and(|status| status == "200")
-    };
+    let answers = |member, address, authority| answers(&host, &cluster, member, address, authority);
     let status = || Ok::<_, anyhow::Error>(String::from_utf8(first.command(&["status"])?.stdout)?);
     save_authority(first, folder)?;
     fs::rename(folder.join("ca.pem"), folder.join("old.pem"))?;

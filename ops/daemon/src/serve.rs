@@ -307,6 +307,12 @@ fn open_local_socket(
     data_dir: &Path,
 ) -> Result<Option<UnixListener>, ServeError> {
     local_socket::remove(data_dir);
+    let listen = config.admin.listen.ip();
+    if config.admin.tls.is_none() && !listen.is_loopback() && !listen.is_unspecified() {
+        // Commands trust the CA in the data directory, which lacks addresses that were added later.
+        // Until then they can also use the port.
+        return Ok(local_socket::bind(data_dir).ok());
+    }
     let bound = config.admin.tls.as_ref().map(|_| local_socket::bind(data_dir));
     let path = data_dir.join(local_socket::LOCAL_SOCKET);
     bound.transpose().map_err(|source| ServeError::DataDirectory { path, source })

@@ -2,7 +2,7 @@
 //!
 //! `status`, `can-stop`, `drain`, load balancing and the redundancy metric all read this list.
 
-use crate::findings::{Findings, RELAYS_MAX, UnreachableRelay};
+use crate::findings::{Findings, RELAYS_MAX, Uncovered, UnreachableRelay};
 use crate::readings::Readings;
 use crate::report::Report;
 use std::net::IpAddr;
@@ -47,7 +47,7 @@ pub(crate) enum Condition<'f> {
     AdminCallsRefused { calls: u64 },
     MemberReplaced,
     DuidsChange { leases: u64 },
-    UncoveredNames { names: &'f [String], is_custom: bool },
+    Uncovered(&'f Uncovered),
 }
 
 impl Condition<'_> {
@@ -73,7 +73,7 @@ impl Condition<'_> {
             | Condition::NoBackupYet
             | Condition::AdminCallsRefused { .. }
             | Condition::MemberReplaced
-            | Condition::UncoveredNames { .. }
+            | Condition::Uncovered(_)
             | Condition::DuidsChange { .. } => Effect::Harmless,
         }
     }
@@ -123,8 +123,7 @@ pub(crate) fn of(findings: &Findings) -> Vec<Condition<'_>> {
         has_overflowed,
         is_buffer_small,
         refused_reply,
-        uncovered_names,
-        has_custom_certificate,
+        uncovered,
         readings,
         // Clients cause these. `verdict::clients` reports them for the whole cluster.
         unserved: _,
@@ -160,9 +159,7 @@ pub(crate) fn of(findings: &Findings) -> Vec<Condition<'_>> {
             && unreachable_relays.iter().all(|relay| relay.address != *to)
     });
     all.extend(unexplained.map(|(to, error)| Condition::RefusedReply { to: *to, error }));
-    let uncovered =
-        Condition::UncoveredNames { names: uncovered_names, is_custom: *has_custom_certificate };
-    all.extend((!uncovered_names.is_empty()).then_some(uncovered));
+    all.extend(uncovered.iter().map(Condition::Uncovered));
     all.extend(readings.iter().flat_map(of_readings));
     all
 }

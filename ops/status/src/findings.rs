@@ -57,14 +57,32 @@ pub struct Findings {
     pub kerberos_library_error: Option<String>,
     /// It withholds its free addresses, because it has lost its journal.
     pub withholds_addresses: bool,
-    /// Its own name and addresses that its admin certificate does not cover.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub uncovered_names: Vec<String>,
-    /// That certificate is the operator's.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub has_custom_certificate: bool,
+    /// Its own name and addresses that HTTPS clients may be unable to verify.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub uncovered: Option<Uncovered>,
     /// The values of its metrics. Releases before 0.4.0 do not send them.
     pub readings: Option<Readings>,
+}
+
+/// The names and addresses of a member that its admin certificate, or the cluster's CA, lacks.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Uncovered {
+    /// The DNS name and the IP addresses.
+    pub names: Vec<String>,
+    /// The issuer of the admin certificate.
+    pub issuer: Issuer,
+}
+
+/// The issuer of an admin certificate.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Issuer {
+    /// A CA with the cluster's name constraints.
+    Cluster,
+    /// The server itself, because those constraints exclude its address.
+    Member,
+    /// The operator's CA.
+    Operator,
 }
 
 /// Clients whose newest messages were refused for one reason.

@@ -91,11 +91,9 @@ impl Monitor {
     /// Measures this member.
     pub(crate) fn findings(&self) -> Findings {
         let running = &self.sources.running;
-        let (uncovered_names, has_custom_certificate) = self.sources.certificates.uncovered();
         let mut findings = Findings {
             readings: Some(self.meter.readings()),
-            uncovered_names,
-            has_custom_certificate,
+            uncovered: self.sources.certificates.uncovered(),
             ..self.socket_findings()
         };
         let Some(path) = self.path.get() else { return findings };

@@ -167,16 +167,15 @@ impl Renewal {
         }
         let permitted = self.transport.authority_certificate();
         let permitted = permitted.and_then(|pem| name_constraints::of_authority(&pem));
-        let usual = self.fit(&next.names, permitted.clone(), self.is_witness);
+        let usual = self.fit(&next.names, permitted.clone());
         let (mut issued, config) = self.issue(&usual, now)?;
         let mut tls = PortTls::from(Arc::clone(&config));
-        let Fitted { names: usual_names, mut left_out, is_outside, own_authority } = usual;
+        let Fitted { names: usual_names, mut left_out, mut is_outside, .. } = usual;
         if let Some(added) = self.added.as_ref().filter(|added| !added.is_empty()) {
             let added = CaNames::of(added.iter().cloned().collect());
             let permitted = permitted.map(|known| name_constraints::widened(known, &added));
             let names = next.names.iter().cloned().chain(added.domains).collect();
-            // Both certificates must have one issuer, because callers get a single CA.
-            let wider = self.fit(&names, permitted.clone(), own_authority.is_some());
+            let wider = self.fit(&names, permitted.clone());
             let (more, more_config) = self.issue(&wider, now)?;
             issued.authority = match permitted.filter(|_| wider.own_authority.is_none()) {
                 Some(permitted) => self.transport.reissue_authority(&permitted).map_err(failed)?,
@@ -186,11 +185,18 @@ impl Renewal {
                 names.iter().map(|name| name.to_ascii_lowercase()).collect()
             };
             let new_names = &lower(&wider.names) - &lower(&usual_names);
-            tls = PortTls::combine(&config, &more_config, &new_names, local_addresses(&new_names));
-            left_out = wider.left_out;
+            tls = match is_outside && !wider.is_outside && !self.is_witness {
+                // The server's address was added, so the cluster's CA replaces its own.
+                true => more_config.into(),
+                false => {
+                    PortTls::combine(&config, &more_config, &new_names, local_addresses(&new_names))
+                }
+            };
+            (left_out, is_outside) = (wider.left_out, wider.is_outside);
         }
         self.tls.send_replace(Some(tls));
-        self.certificates.set_issued(&issued, &left_out);
+        let outside = (is_outside && !self.is_witness).then(|| self.address());
+        self.certificates.set_issued(&issued, &left_out, outside);
         self.last = Some(next);
         self.lacking.clone_from(&left_out);
         if self.added.is_none() {
@@ -230,14 +236,11 @@ impl Renewal {
         Ok((issued, config))
     }
 
-    fn fit(
-        &self,
-        names: &BTreeSet<String>,
-        permitted: Option<PermittedNames>,
-        uses_own_ca: bool,
-    ) -> Fitted {
+    fn fit(&self, names: &BTreeSet<String>, permitted: Option<PermittedNames>) -> Fitted {
         match permitted {
-            Some(permitted) => name_constraints::fit(names, self.address(), uses_own_ca, permitted),
+            Some(permitted) => {
+                name_constraints::fit(names, self.address(), self.is_witness, permitted)
+            }
             None => Fitted { names: names.iter().cloned().collect(), ..Fitted::default() },
         }
     }

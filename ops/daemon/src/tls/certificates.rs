@@ -5,6 +5,7 @@ use super::pem;
 use crate::process::{events, targets};
 use metrics::gauge;
 use ops_config::{MemberConfig, TlsFiles};
+use ops_status::findings::{Issuer, Uncovered};
 use replication_raft::AdminCertificate;
 use rustls::client::verify_server_name;
 use rustls::pki_types::pem::PemObject;
@@ -56,6 +57,8 @@ struct InForce {
     authority: Option<String>,
     /// The names and addresses of `issued` that the member has left out.
     left_out: Vec<String>,
+    /// The address because of which a server has signed `issued` with its own CA.
+    outside: Option<IpAddr>,
     /// The admin certificate that member.toml names, without its chain.
     configured_admin: Option<CertificateDer<'static>>,
     /// The DNS name and the addresses at which other machines reach the admin port.
@@ -93,29 +96,40 @@ impl Certificates {
         self.lock().own_addresses.clone()
     }
 
-    /// Returns the member's own name and addresses that its admin certificate does not cover, and
-    /// true if that is a certificate of the operator.
-    pub(crate) fn uncovered(&self) -> (Vec<String>, bool) {
+    /// Returns the member's own name and addresses that are not covered, and the reason.
+    pub(crate) fn uncovered(&self) -> Option<Uncovered> {
         let in_force = self.lock();
         let addresses = in_force.own_addresses.iter().map(IpAddr::to_string);
         let own = in_force.own_name.iter().cloned().chain(addresses);
-        match &in_force.configured_admin {
-            None => (own.filter(|name| in_force.left_out.contains(name)).collect(), false),
-            // Public CAs rarely certify addresses, so the member's DNS name is enough.
-            Some(admin) if in_force.own_name.iter().any(|name| covers(admin, name)) => {
-                (Vec::new(), true)
+        let (names, issuer): (Vec<String>, _) = match (&in_force.configured_admin, in_force.outside)
+        {
+            (None, Some(address)) => (vec![address.to_string()], Issuer::Member),
+            (None, None) => {
+                (own.filter(|name| in_force.left_out.contains(name)).collect(), Issuer::Cluster)
             }
-            Some(admin) => (own.filter(|name| !covers(admin, name)).collect(), true),
-        }
+            // Public CAs rarely certify addresses, so the member's DNS name is enough.
+            (Some(admin), _) if in_force.own_name.iter().any(|name| covers(admin, name)) => {
+                return None;
+            }
+            (Some(admin), _) => {
+                (own.filter(|name| !covers(admin, name)).collect(), Issuer::Operator)
+            }
+        };
+        (!names.is_empty()).then_some(Uncovered { names, issuer })
     }
 
     /// Records a certificate that the member has issued.
-    pub(crate) fn set_issued(&self, issued: &AdminCertificate, left_out: &[String]) {
+    pub(crate) fn set_issued(
+        &self,
+        issued: &AdminCertificate,
+        left_out: &[String],
+        outside: Option<IpAddr>,
+    ) {
         let certificate = PortCertificate::from_pem("admin", None, issued.certificate.as_bytes());
         certificate.iter().for_each(PortCertificate::show_end);
         let mut in_force = self.lock();
         in_force.issued = certificate;
-        in_force.left_out = left_out.to_vec();
+        (in_force.left_out, in_force.outside) = (left_out.to_vec(), outside);
         in_force.authority = Some(issued.authority.clone());
     }
 
@@ -202,7 +216,7 @@ mod tests {
             certificates.lock().configured_admin = Some(issued.cert.der().clone());
             certificates
                 .set_reached_at(own_name.map(str::to_owned), [[192, 0, 2, 1].into()].into());
-            certificates.uncovered().0.join(" ")
+            certificates.uncovered().map(|found| found.names.join(" ")).unwrap_or_default()
         };
         assert_eq!(uncovered("*.example.net", Some("a.example.net")), "");
         assert_eq!(uncovered("192.0.2.1", None), "");

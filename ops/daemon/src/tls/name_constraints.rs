@@ -112,14 +112,14 @@ pub(super) struct Fitted {
 pub(super) fn fit(
     names: &BTreeSet<String>,
     address: IpAddr,
-    uses_own_ca: bool,
+    is_witness: bool,
     mut permitted: PermittedNames,
 ) -> Fitted {
     let is_outside = !permitted.permits(&address.to_string());
     // Only this address is added. Names that come and go would outdate the callers' copy.
     permitted.networks.extend(is_outside.then(|| IpNet::from(address)));
     let (names, left_out) = names.iter().cloned().partition(|name| permitted.permits(name));
-    let own_authority = (is_outside || uses_own_ca).then_some(permitted);
+    let own_authority = (is_outside || is_witness).then_some(permitted);
     Fitted { names, left_out, own_authority, is_outside }
 }
 

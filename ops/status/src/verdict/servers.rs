@@ -3,7 +3,7 @@
 use super::{Judged, Service, of_family, problem};
 use crate::conditions::{self, BACKUP_AGE_MAX, Condition, Effect};
 use crate::evidence::{Evidence, is_in_service};
-use crate::findings::section;
+use crate::findings::{Issuer, Uncovered, section};
 use crate::relays::Relay;
 use crate::report::Report;
 use ops_api::cluster::{Member, MemberRole};
@@ -251,7 +251,7 @@ pub(crate) fn describe(condition: Condition<'_>, name: &str) -> ServiceProblem {
             "Several devices may be taking one lease from each other.",
             "Make sure that no two devices share the identifier that `clients6.identify_by` selects.",
         ),
-        Condition::UncoveredNames { names, is_custom } => uncovered(name, names, is_custom),
+        Condition::Uncovered(found) => uncovered(name, found),
     };
     match condition.effect() {
         Effect::CannotServe { is_ipv6 } => of_family(is_ipv6, found),
@@ -259,33 +259,35 @@ pub(crate) fn describe(condition: Condition<'_>, name: &str) -> ServiceProblem {
     }
 }
 
-/// Describes an admin certificate that lacks its member's name or address. An operator may have
-/// chosen that.
-fn uncovered(member: &str, names: &[String], is_custom: bool) -> ServiceProblem {
-    let (severity, advice) = match is_custom {
-        true => (
+/// Describes an admin certificate that callers may reject. Two of the cases can be intentional.
+fn uncovered(member: &str, Uncovered { names, issuer }: &Uncovered) -> ServiceProblem {
+    let add = format!(
+        "Run `leasehold cluster certificates --add-name {}`, then export the CA again with \
+         `leasehold cluster certificates --authority` on {member}.",
+        names.join(" --add-name ")
+    );
+    let lacks = format!("The admin certificate of {member} does not cover {}", names.join(", "));
+    let rejects =
+        "Prometheus and other HTTPS clients that connect this way reject the certificate.";
+    let (severity, title, detail, advice) = match issuer {
+        Issuer::Cluster => (Warning, lacks, rejects, add),
+        Issuer::Member => (
             Notice,
-            "Connect by a name in the certificate, or replace the file in `admin.tls.certificate` \
-             and run `systemctl reload leasehold`."
-                .to_owned(),
-        ),
-        false => (
-            Warning,
             format!(
-                "Run `leasehold cluster certificates --add-name {}`, then export the CA again with \
-                 `leasehold cluster certificates --authority` on {member}.",
-                names.join(" --add-name ")
+                "The cluster's CA does not cover {}, the address of {member}",
+                names.join(", ")
             ),
+            "This server uses its own CA, so HTTPS clients that trust only the cluster's reject it.",
+            add,
         ),
+        Issuer::Operator => {
+            let advice = "Connect by a name in the certificate, or replace the file in \
+                          `admin.tls.certificate` and run `systemctl reload leasehold`.";
+            (Notice, lacks, rejects, advice.to_owned())
+        }
     };
-    problem(
-        ProblemKind::CertificateAddress,
-        severity,
-        format!("The admin certificate of {member} does not cover {}", names.join(", ")),
-        "Prometheus and other HTTPS clients that connect this way reject the certificate. DHCP is \
-         not affected.",
-        advice,
-    )
+    let detail = format!("{detail} DHCP is not affected.");
+    problem(ProblemKind::CertificateAddress, severity, title, detail, advice)
 }
 
 /// Returns the next step for an unserved interface.
