@@ -6,6 +6,7 @@ use anyhow::Result;
 use ops_api::hosts::HOST_PATH;
 use ops_api::leases::{LEASES_PATH, Lease};
 use ops_api::leases6::{LEASES6_PATH, Lease6};
+use ops_api::reservations::{RESERVATIONS_PATH, ReservationPage};
 use ops_config::{HostEntry, value};
 use serde::de::DeserializeOwned;
 
@@ -65,9 +66,14 @@ pub(crate) fn with_hostname(api: &AdminClient, name: &str, filter: &str) -> Resu
     Ok(leases)
 }
 
-/// Returns the reservation with this name. Text that is no valid name has none.
+/// Returns the reservation with this name, or else with this host name.
 pub(crate) fn reservation(api: &AdminClient, name: &str) -> Option<HostEntry> {
-    api.get(&fill(HOST_PATH, name)).ok()
+    api.get(&fill(HOST_PATH, name)).ok().or_else(|| {
+        let page: ReservationPage =
+            api.get(&format!("{RESERVATIONS_PATH}?search={}", escape(name))).ok()?;
+        let mut hosts = page.items.into_iter().map(|reservation| reservation.host);
+        hosts.find(|host| host.hostname.as_ref().is_some_and(|own| own.eq_ignore_ascii_case(name)))
+    })
 }
 
 fn all<T: DeserializeOwned>(api: &AdminClient, path: &str, query: &str) -> Result<Vec<T>> {
