@@ -80,7 +80,7 @@ pub(super) fn wait_after(restored: &Restored) -> Option<String> {
     time.extend(
         restored.ipv6_wait_until.map(|it| format!(" (IPv6: {})", display_duration(left(it)))),
     );
-    let next = "to serve new clients sooner, run `leasehold cluster resume`";
+    let next = "to serve all clients sooner, run `leasehold cluster resume`";
     (seconds > 0).then(|| format!("new clients will not be assigned addresses for {time}\n{next}"))
 }
 
@@ -122,7 +122,8 @@ pub(crate) fn restore(arguments: &RestoreArguments) -> Result<()> {
     make_member(arguments)?;
     if let Some(path) = arguments.config.as_ref().filter(|_| !arguments.check) {
         println!(
-            "next: run `leasehold serve --config {}`, then add the other members to the cluster",
+            "next: run `leasehold serve --config {}`, then add the other members to the cluster; \
+             empty members that are listed in `[bootstrap]` join automatically",
             path.display()
         );
     }
@@ -186,8 +187,11 @@ fn restore_backup(file: &Path, arguments: &RestoreArguments) -> Result<()> {
             restored => break restored?,
         }
     };
-    let wait = wait_after(&restored)
-        .unwrap_or_else(|| "the member is ready to serve all clients".to_owned());
+    let wait = match wait_after(&restored) {
+        None => "the member is ready to serve all clients".to_owned(),
+        Some(wait) if statements.renew_known || statements.resume => wait,
+        Some(wait) => format!("existing leases will not be renewed, and {wait}"),
+    };
     let (name, taken) = (&config.name, date(summary.origin.taken_at_seconds));
     println!(
         "restored {} from the backup of {taken}\n\
