@@ -20,7 +20,7 @@ pub(crate) struct InputFile {
     /// The file to import, in JSON Lines or CSV format. CSV files saved by a spreadsheet or by
     /// PowerShell are accepted
     pub(crate) file: PathBuf,
-    /// Exit with an error if any record is skipped or causes a warning
+    /// Exit with an error if reading the file skips a record or causes a warning
     #[arg(long)]
     pub(crate) strict: bool,
 }
