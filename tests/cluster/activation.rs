@@ -105,9 +105,18 @@ fn imports_configurations_and_replaced_devices_work_at_once() -> Result<()> {
         assert_eq!(offer(&cluster, 1, client)?, Ipv4Addr::new(10, 29, 0, 1), "{said}");
     }
     Client::new(6001).obtain(&cluster.relay(1, 1)?)?;
-    let said = reserve(6002)?;
-    let held = format!("{PENDING}: 10.29.0.1 cannot be assigned until 20");
-    ensure!(said.contains(&held) && said.contains("another client"), "{said}");
+    for said in [reserve(6002)?, reserve(6002)?] {
+        let held = format!("{PENDING}: 10.29.0.1 cannot be assigned until 20");
+        ensure!(said.contains(&held) && said.contains("lease release 10.29.0.1 --now`"), "{said}");
+    }
+    warnings(at, "lease release 10.29.0.1 --now --yes")?;
+    assert_eq!(offer(&cluster, 1, 6002)?, Ipv4Addr::new(10, 29, 0, 1));
+
+    let taken = Client::new(7000).obtain(&cluster.relay(1, 0)?)?.yiaddr;
+    for _ in 0..2 {
+        let said = warnings(at, &format!("host set h2000 --address {taken}"))?;
+        ensure!(said.contains(&format!("{PENDING}: h2000: another client")), "{said}");
+    }
     Ok(())
 }
 

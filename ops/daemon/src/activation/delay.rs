@@ -1,8 +1,8 @@
 //! Decides whether the addresses of a committed change can be assigned yet, and if not, why.
 
 use replication_ledger::{
-    BindingState, Globals, KeyRange, LeaseKey, LedgerView, MemberId, MemberRecord, Ownership,
-    Reserved, Timestamp, WaitKind, authority_end, is_clear, overlapping_bindings,
+    BindingState, Globals, KeyRange, Layout, LeaseKey, LedgerView, MemberId, MemberRecord,
+    Ownership, Reserved, Timestamp, WaitKind, authority_end, is_clear, overlapping_bindings,
     unsettled_servers, wait_of, wait_of_unassigned,
 };
 
@@ -95,7 +95,7 @@ impl<V: LedgerView> Judge<'_, V> {
     // [AV-Q4] The lease of another client must end, and every server must know that.
     fn of_binding(&self, key: LeaseKey, reserved: Reserved<'_>) -> Option<Delay> {
         let binding = self.view.binding(key).filter(|known| known.state != BindingState::Free)?;
-        let is_own = reserved.fits_holder(binding);
+        let is_own = reserved.fits_holder(binding) || Layout::of(self.view).admits_holder(binding);
         let Some(wait) = wait_of(self.view, key) else {
             return match binding.state {
                 _ if is_own => None,

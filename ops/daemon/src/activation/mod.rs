@@ -49,10 +49,12 @@ pub(crate) struct Before {
 }
 
 impl Before {
-    pub(crate) fn read(running: &RunningMember) -> Before {
+    /// Reads the state. A whole configuration is answerable for all its reservations, even if it is
+    /// applied a second time. An edit is answerable only for new ones.
+    pub(crate) fn read(running: &RunningMember, is_edit: bool) -> Before {
         running.read(|view| Before {
             index: view.globals().applied_index,
-            reserved: Layout::of(view).reservations().collect(),
+            reserved: Layout::of(view).reservations().filter(|_| is_edit).collect(),
         })
     }
 }

@@ -18,11 +18,12 @@ pub(super) fn of_addresses(view: &impl LedgerView, delays: &[(KeyRange, Delay)])
     }
     let globals = view.globals();
     let warning = |(cause, (first, count, until)): (Cause, (KeyRange, u64, Option<Timestamp>))| {
-        let subject = subject(view, first, count);
+        let place = Place::of(view, first);
+        let subject = subject(place.as_ref(), count);
         let until = until.map_or_else(|| "yet".to_owned(), |until| deadline(globals, until));
         format!(
             "{PREFIX}: {subject} cannot be assigned {until}, because {}",
-            reason(globals, cause)
+            reason(globals, cause, place.as_ref())
         )
     };
     groups.into_iter().map(warning).collect()
@@ -47,18 +48,42 @@ pub(super) fn of_lagging(globals: &Globals, server: MemberId) -> String {
     )
 }
 
-fn subject(view: &impl LedgerView, first: KeyRange, count: u64) -> String {
-    let (globals, key) = (view.globals(), first.first_address());
-    let (example, vpn) = match globals.spaces.get(key.vpn) {
-        None => (key.ip.to_string(), key.vpn),
-        Some(space) => match Layout::of(view).reserved_prefix(key) {
-            Some(prefix) => (lease_text(prefix), space.vpn),
-            None => return "some addresses or prefixes of the IPv6 pools".to_owned(),
-        },
+/// The first address or prefix of a group.
+struct Place {
+    address: String,
+    vpn: Option<String>,
+}
+
+impl Place {
+    /// Returns `None` for a part of an IPv6 pool.
+    fn of(view: &impl LedgerView, first: KeyRange) -> Option<Place> {
+        let (globals, key) = (view.globals(), first.first_address());
+        let (address, vpn) = match globals.spaces.get(key.vpn) {
+            None => (key.ip.to_string(), key.vpn),
+            Some(space) => (lease_text(Layout::of(view).reserved_prefix(key)?), space.vpn),
+        };
+        Some(Place { address, vpn: ops_config::vpn_of_number(globals, vpn) })
+    }
+}
+
+fn subject(place: Option<&Place>, count: u64) -> String {
+    let Some(Place { address, vpn }) = place else {
+        return "some addresses or prefixes of the IPv6 pools".to_owned();
     };
-    let vpn = ops_config::vpn_of_number(globals, vpn).map(|vpn| format!(" in VPN {vpn}"));
+    let vpn = vpn.as_ref().map(|vpn| format!(" in VPN {vpn}"));
     let more = (count > 1).then(|| format!(" and {} more", count - 1));
-    format!("{example}{}{}", vpn.unwrap_or_default(), more.unwrap_or_default())
+    format!("{address}{}{}", vpn.unwrap_or_default(), more.unwrap_or_default())
+}
+
+/// Returns the advice for ending a wait. The same address may have another client in another VPN.
+fn release_advice(place: Option<&Place>, flag: &str) -> String {
+    let Some(Place { address, vpn }) = place else { return "See `leasehold wait list`".to_owned() };
+    let vpn = vpn.as_ref().map(|vpn| format!(" --vpn '{}'", vpn.replace('\'', "'\\''")));
+    format!(
+        "If the device at {address} has left the network, run `leasehold lease release \
+         {address}{}{flag}`",
+        vpn.unwrap_or_default()
+    )
 }
 
 fn deadline(globals: &Globals, until: Timestamp) -> String {
@@ -69,7 +94,7 @@ fn deadline(globals: &Globals, until: Timestamp) -> String {
     }
 }
 
-fn reason(globals: &Globals, cause: Cause) -> String {
+fn reason(globals: &Globals, cause: Cause, place: Option<&Place>) -> String {
     match cause {
         Cause::Transfer => "the servers have not finished a transfer of addresses. This normally \
                             takes a few seconds; `leasehold status` shows any problem"
@@ -89,12 +114,13 @@ fn reason(globals: &Globals, cause: Cause) -> String {
         Cause::Recovery => "leases may be missing since a restore or a partner-down. See \
                             `leasehold wait list`"
             .to_owned(),
-        Cause::Lease => "another client may still be using its lease. If that device has left the \
-                         network, run `leasehold lease release ADDRESS --now`"
-            .to_owned(),
-        Cause::Quarantine => "another device was found using it. If that device has left the \
-                              network, run `leasehold lease release ADDRESS`"
-            .to_owned(),
+        Cause::Lease => format!(
+            "another client may still be using its lease. {}",
+            release_advice(place, " --now")
+        ),
+        Cause::Quarantine => {
+            format!("another device was found using it. {}", release_advice(place, ""))
+        }
     }
 }
 

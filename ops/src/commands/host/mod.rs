@@ -197,15 +197,12 @@ pub(crate) fn run(command: Command) -> Result<()> {
                 arguments.name,
                 if outcome.changed > 0 { "changed" } else { "unchanged" }
             );
-            // The next step deals with the addresses that the host had before.
+            let settled = old_device::settle(&api, &leases, now)?;
             outcome
                 .occupied6
-                .retain(|it| leases.iter().all(|lease| it.prefix.parse().ok() != Some(lease.ip)));
-            outcome
-                .occupied
-                .retain(|it| leases.iter().all(|lease| lease.ip != Leased::V4(it.address)));
+                .retain(|held| settled.iter().all(|ip| held.prefix.parse().ok() != Some(*ip)));
+            outcome.occupied.retain(|held| !settled.contains(&Leased::V4(held.address)));
             warn_of(&outcome);
-            old_device::settle(&api, &leases, now)?;
         }
         Command::Show(arguments) => {
             let api = AdminClient::new(&arguments.target)?;
@@ -242,7 +239,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
 fn warn_of(outcome: &HostOutcome) {
     let ipv4 = outcome.occupied.iter().map(|it| (&it.host, &it.detail));
     let occupied = ipv4.chain(outcome.occupied6.iter().map(|it| (&it.host, &it.detail)));
-    let occupied = occupied.map(|(host, detail)| format!("{host}: {detail}"));
+    let occupied = occupied.map(|(host, detail)| format!("not yet in effect: {host}: {detail}"));
     for warning in occupied.chain(outcome.warnings.iter().cloned()) {
         eprintln!("warning: {}", printable(&warning));
     }

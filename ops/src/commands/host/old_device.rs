@@ -1,6 +1,7 @@
 //! Frees the addresses that a change of a host has taken from its old device.
 
 use crate::client::AdminClient;
+use crate::commands::lease::leased::Leased;
 use crate::commands::lease::release::{self, Shown};
 use crate::commands::wait;
 use crate::terminal::confirmation::ask;
@@ -16,8 +17,9 @@ pub(super) fn leases(api: &AdminClient, host: &HostEntry) -> Result<Vec<Shown>> 
 }
 
 /// Frees the addresses of those leases that have ended early, if their device is gone. Otherwise
-/// says until when they wait.
-pub(super) fn settle(api: &AdminClient, before: &[Shown], is_gone: bool) -> Result<()> {
+/// says until when they wait. Returns these addresses.
+pub(super) fn settle(api: &AdminClient, before: &[Shown], is_gone: bool) -> Result<Vec<Leased>> {
+    let mut settled = Vec::new();
     for lease in before {
         let now = release::find(api, lease.ip, &lease.vpn)?;
         let wait = now.and_then(|now| now.wait).filter(|wait| wait.kind == WaitKind::EndedLease);
@@ -27,8 +29,9 @@ pub(super) fn settle(api: &AdminClient, before: &[Shown], is_gone: bool) -> Resu
             || ask(&format!("{ip} is leased to {client}. Has that device left the network?"))?
         {
             true => release::vacate(api, lease)?,
-            false => eprintln!("{}", wait::text(&wait)),
+            false => eprintln!("warning: not yet in effect: {}", wait::text(&wait)),
         }
+        settled.push(*ip);
     }
-    Ok(())
+    Ok(settled)
 }

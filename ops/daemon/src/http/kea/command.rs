@@ -108,7 +108,9 @@ impl Context {
         );
         let occupied = outcome.occupied.into_iter().map(|it| it.detail);
         let occupied6 = outcome.occupied6.into_iter().map(|it| it.detail);
-        Ok(occupied.chain(occupied6).chain(outcome.warnings).collect())
+        let pending =
+            occupied.chain(occupied6).map(|detail| format!("not yet in effect: {detail}"));
+        Ok(pending.chain(outcome.warnings).collect())
     }
 
     async fn release(

@@ -171,7 +171,7 @@ async fn put(
 /// Checks a configuration and puts it in force, unless it is only to be checked.
 pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Changed, ApiError> {
     check_message(&new.message)?;
-    let before = in_force(api);
+    let (before, is_edit) = (in_force(api), new.side_effects.is_some());
     let text = match new.text.contains('…') {
         true => ops_config::restore_hidden(&new.text, &readable_text(api, &before.source)?),
         false => new.text,
@@ -220,7 +220,8 @@ pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Changed, ApiErro
         settings == *known
     });
     if is_in_force {
-        let activation = Activation::of_earlier_changes(&api.backend);
+        let activation =
+            Activation::of_configuration(&api.backend, &Before::read(&api.backend, is_edit));
         return Ok(changed(tag, settings.revision, ConfigEffect::default(), Some(activation)));
     }
     check_base(&before, &tag, new.replaces.as_deref())?;
@@ -236,7 +237,7 @@ pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Changed, ApiErro
     let after = ConfigRevision { number: before.number + 1, ..settings.as_revision() };
     let settings = Box::new(settings);
     let command = Command::Configure { replaces_revision: before.number, settings };
-    let earlier = Before::read(&api.backend);
+    let earlier = Before::read(&api.backend, is_edit);
     let activation = || Some(Activation::of_configuration(&api.backend, &earlier));
     match commit(api, command).await? {
         Outcome::Refused(Refusal::RevisionChanged) => {

@@ -55,6 +55,7 @@ async fn synchronise(
     let message = if message.is_empty() { format!("synchronised {label}") } else { message };
     let origin = origin(&caller, limit.clone(), &message);
     let planning = api.clone();
+    let names = Vec::from_iter(entries.iter().map(|entry| entry.name.clone()));
     let (parts, mut outcome) =
         blocking(move || plan(&planning, &label, limit.as_deref(), entries)).await?;
     if dry_run {
@@ -62,15 +63,17 @@ async fn synchronise(
         return Ok(Json(outcome));
     }
     brake.check(outcome.leases_ended)?;
-    let mut activation = Activation::default();
     for part in parts {
-        let names = Vec::from_iter(part.iter().map(|change| change.name.clone()));
         let done = commit_part(&api, origin.clone(), part).await?;
-        activation.add_hosts(&api.backend, names.iter().map(|name| &**name));
         tracing::info!(
             target: targets::API_HOSTS, event = events::ADMIN_CHANGE, caller = caller.0,
             what = "host sync", count = done.changed
         );
+    }
+    // Unchanged hosts count too, so that a repeated call repeats its warnings.
+    let mut activation = Activation::default();
+    for portion in names.chunks(SCAN_LEN) {
+        activation.add_hosts(&api.backend, portion.iter().map(String::as_str));
     }
     outcome.warnings.extend(activation.wait(&api.backend, api.activation_limit).await);
     Ok(Json(HostSyncOutcome { applied: true, ..outcome }))
