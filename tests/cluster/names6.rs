@@ -118,7 +118,7 @@ fn records_follow_option_39_and_stay_out_of_the_calls_for_ipv4() -> Result<()> {
 
     site.knot.update(&["update delete alpha"])?;
     ensure!(site.run("dns sync")?.contains("for 0 addresses"));
-    ensure!(site.run("dns sync --family ipv6")?.contains("for 1 addresses"));
+    ensure!(site.run("dns sync --family ipv6")?.contains("for 1 address;"));
     site.wait_for("alpha", None, Some(&reply))?;
 
     assert_eq!(said(with_name(client.renew(&reply), 0, "alpha"))?, full(0));

@@ -365,7 +365,7 @@ cp ops/import/samples/windows/office.xml "$work/a/dhcp.xml"
 on a sh -c 'cp /exchange/dnsmasq.conf /exchange/dhcp.xml /root; touch /root/dnsmasq.leases'
 page docs/operate/importers.md dnsmasq
 page docs/operate/importers.md "Windows Server"
-shows "1 host read"
+shows "hosts.jsonl: 1 host"
 for each in a b c witness; do wipe $each; done
 for each in a:1 b:2 witness:3; do
   cat >"$work/${each%:*}/edit" <<END
