@@ -189,8 +189,12 @@ impl World {
                     !end.is_grant
                         && matches!(end.proof, Proof::Record { member, .. } if member == server)
                 };
+                // A later lineage may have another entry with the same index and term.
+                let knows = |other: &Transaction| {
+                    node.knows(other.proof) && other.lineage <= Some(node.lineage)
+                };
                 let is_last = |end: &Transaction| {
-                    truth.of(end.lease).all(|other| other.at <= end.at || !node.knows(other.proof))
+                    truth.of(end.lease).all(|other| other.at <= end.at || !knows(other))
                 };
                 known.filter(is_own_release).any(is_last).then_some(Excuse::ServerNotAsked)
             }
