@@ -243,6 +243,7 @@ on a leasehold prefix-pool remove homes
 awk '/^```csv/ { on = 1; next } /^```/ { on = 0 } on' docs/operate/hosts.md >"$work/a/modems.csv"
 on a cp /exchange/modems.csv /root
 page docs/operate/hosts.md "Import and export reservations"
+page docs/operate/hosts.md "Reservations in network.toml"
 before=$(on a leasehold host history modem-7 --output json | jq '.[0].revision')
 page docs/operate/hosts.md "Reservation history and rollback" "31007=$before"
 
@@ -261,6 +262,7 @@ page docs/operate/admin-port.md "Remote access"
 page docs/operate/certificates.md "Certificates"
 page docs/operate/certificates.md "Trust the cluster CA"
 page docs/operate/certificates.md "Name constraints"
+page docs/operate/certificates.md "A certificate does not cover a member's address"
 page docs/operate/certificates.md "Use your own certificates"
 page docs/operate/admin-port.md "Member-local tokens"
 page docs/operate/monitoring.md "Configure Prometheus"
