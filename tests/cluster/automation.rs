@@ -127,6 +127,8 @@ fn a_reinstalled_member_replaces_its_old_entry_with_a_token_from_before_a_restar
     let token = cluster.join_token()?;
     cluster.members[0].stop()?;
     cluster.members[0].start()?;
+    // If the third member led, the join would race against an election, and could find no quorum.
+    wait::success(|| cluster.members[1].succeed(&["cluster", "transfer", "--to", "2"]).map(drop))?;
     cluster.wait_level()?;
     let peer = cluster.members[1].addresses.peer.to_string();
     let rejoin = ["cluster", "rejoin", "--peer", &peer, "--yes"];
