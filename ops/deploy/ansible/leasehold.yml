@@ -20,7 +20,7 @@
       ansible.builtin.meta: flush_handlers
 
     - ansible.builtin.import_tasks: tasks/restore.yml
-      when: leasehold_restore and not leasehold_restored_on and inventory_hostname == restore_server
+      when: leasehold_restore and not leasehold_restored_on
 
     - ansible.builtin.import_tasks: tasks/start.yml
 
@@ -80,6 +80,7 @@
         msg: >-
           {{ 'An earlier run has restored this backup on ' ~ leasehold_restored_on ~ ', so it was not restored again.'
              if leasehold_restored_on else 'The backup was restored on ' ~ restore_server ~ '.' }}
+          The members are {{ groups.leasehold_joined | default([]) | sort | join(', ') }}.
           {{ 'Service has resumed. Check `leasehold lease conflicts`.' if leasehold_resume | bool else
              'Clients are not served until you resume service, or the longest lease time has passed.
              To resume, run the playbook with --extra-vars leasehold_resume=true.' }}

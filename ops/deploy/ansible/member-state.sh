@@ -6,6 +6,7 @@
 #        quorum   belongs to a cluster, and has a quorum
 #        member   belongs to a cluster, without a quorum
 #        unknown  has files or is running, but does not answer
+# removed: the member's own data says that it no longer belongs to its cluster
 set -eu
 data=/var/lib/leasehold
 
@@ -37,8 +38,11 @@ else
   state=unknown
 fi
 
+removed=false
+if reports '"reason": "replaced"'; then removed=true; fi
+
 locked=false
 if grep -qsx "create = false" /etc/leasehold/member.toml; then locked=true; fi
 
-printf '{"state": "%s", "active": %s, "locked": %s, "restored": "%s"}\n' \
-  $state $active $locked "$(cat /etc/leasehold/restored-backup 2>/dev/null || true)"
+printf '{"state": "%s", "active": %s, "removed": %s, "locked": %s, "restored": "%s"}\n' \
+  $state $active $removed $locked "$(cat /etc/leasehold/restored-backup 2>/dev/null || true)"

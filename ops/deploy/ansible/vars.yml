@@ -16,6 +16,10 @@ restore_server: "{{ leasehold_restore_on | default(servers | first) }}"
 members: "{{ ansible_play_hosts_all | map('extract', hostvars, 'leasehold_found') | list }}"
 without_data: "{{ members | selectattr('state', 'in', ['empty', 'waiting']) | map(attribute='name') | list }}"
 was_created: "{{ (inventory_dir ~ '/cluster-created') is exists or members | selectattr('locked') | list | length > 0 }}"
+# Maps the name of each present or former member to `member` or `removed`. A backup lacks later removals.
+roster_file: "{{ inventory_dir }}/cluster-members.yml"
+roster: "{{ (lookup('ansible.builtin.file', roster_file) | from_yaml if roster_file is exists else {}) or {} }}"
+found_removed: "{{ members | selectattr('removed') | map(attribute='name') | list }}"
 # Only the first run may create a cluster. A later one would assign addresses that are in use.
 may_create: "{{ not was_created and not leasehold_restore }}"
 # Clients may depend on this member, so it is restarted only if `cluster can-stop` agrees.

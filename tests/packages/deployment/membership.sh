@@ -18,6 +18,7 @@ here=$(dirname "$(realpath "$0")")
 . "$here/controller.sh"
 
 restore=(--extra-vars leasehold_restore=latest.backup)
+lists_removed="Cannot restore: the inventory lists members that were removed from the cluster"
 set_variables() { printf '%s\n' "$@" >"$controller/group_vars/leasehold.yml"; }
 # Empties the data directory, but keeps the system. The member then waits for a cluster.
 lose_data() {
@@ -69,6 +70,8 @@ cp "$work/leasehold.deb" "$controller"
 
 check "a removed member is not readmitted; a deleted lease script is stopped"
 set_variables "${backups[@]}"
+fetch_backup dhcp-b /srv/backups
+mv "$controller/latest.backup" "$controller/earlier.backup"
 on dhcp-b leasehold cluster remove dhcp-a --yes
 fails play
 said "dhcp-a was removed from the cluster, and the playbook does not readmit it"
@@ -99,13 +102,49 @@ set_variables "${backups[@]}" "leasehold_restore: latest.backup" "leasehold_resu
 refuses "no server has its data"
 set_variables "${backups[@]}"
 
-check "a restore does not readmit a removed member"
+check "a restore does not readmit a member that was removed after the backup"
+refuses "$lists_removed: dhcp-a\." --extra-vars leasehold_restore=earlier.backup
+
+check "a restore does not readmit a member that only the backup records as removed"
+sed -i '/^dhcp-a: removed$/d' "$controller/cluster-members.yml"
 fails play "${restore[@]}"
 said "Cannot restore on dhcp-a, because it was removed"
 fails on witness systemctl is-active --quiet leasehold
 fails play "${restore[@]}" --extra-vars "leasehold_restore_on=dhcp-b leasehold_resume=true"
+said "will have these members: dhcp-b, witness\."
 said "dhcp-a was removed from the cluster, and the playbook does not readmit it"
 same "$(cluster_shows witness .cluster)" "$cluster"
+same "$(member_names dhcp-b)" "dhcp-b witness"
+same "$(cluster_shows dhcp-a .cluster)" null
+same "$(lease client)" "$address"
+
+check "a restore does not readmit a member whose removal only its own data records"
+on dhcp-b leasehold cluster remove witness --yes
+until_true on witness sh -c 'leasehold cluster status --output json | grep -q \"replaced\"'
+lose_data dhcp-b
+on witness systemctl restart leasehold
+fails play "${restore[@]}"
+said "$lists_removed: dhcp-a, witness\."
+lose_data witness
+refuses "$lists_removed: dhcp-a, witness\." "${restore[@]}"
+
+check "on a terminal, the operator can abort the restore"
+sed -i '/^    dhcp-a:/,+1d' "$controller/inventory.yml"
+sed -i '/^witness: removed$/d' "$controller/cluster-members.yml"
+cat >"$controller/abort.exp" <<'END'
+set timeout 300
+spawn ansible-playbook --inventory inventory.yml leasehold.yml --extra-vars leasehold_restore=earlier.backup
+expect "Press Enter to restore" { sleep 1; send \003 }
+expect "to abort" { send a }
+expect eof
+END
+control "expect abort.exp"
+said "user requested abort"
+same "$(cluster_shows dhcp-b .cluster)" null
+
+check "a member of the backup that is not in the inventory stays out"
+play --extra-vars "leasehold_restore=earlier.backup leasehold_resume=true"
+said "will have these members: dhcp-b, witness\."
 same "$(member_names dhcp-b)" "dhcp-b witness"
 same "$(cluster_shows dhcp-a .cluster)" null
 same "$(lease client)" "$address"

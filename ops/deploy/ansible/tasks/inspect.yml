@@ -40,6 +40,13 @@
   ansible.builtin.set_fact:
     leasehold_found: "{{ inspection.stdout | from_json | combine({'name': inventory_hostname}) }}"
 
+# The operator may wipe such a member before the next run.
+- ansible.builtin.import_tasks: roster.yml
+  vars:
+    present: []
+    absent: "{{ found_removed }}"
+  when: found_removed | length > 0
+
 - name: Stop if all servers have lost their data
   ansible.builtin.fail:
     msg: >-
@@ -86,11 +93,22 @@
       ansible.builtin.fail:
         msg: >-
           Cannot restore:
-          {% for member in members if member.name not in without_data -%}
+          {% for member in members if member.name not in without_data + found_removed -%}
           {{ member.name }}
           {{ 'does not answer, and may still have data (start its service)' if member.state == 'unknown'
              else 'still has data' }}{{ '. ' if loop.last else '; ' }}
           {%- endfor -%}
           Nothing was changed. If a server has data, it is newer than the backup, so recover from that server
           (docs/operate/failures.md). To discard a member's data, stop its service and empty /var/lib/leasehold.
-      when: not leasehold_restored_on and without_data | length < members | length
+      when: not leasehold_restored_on and (without_data + found_removed) | length < members | length
+
+    - name: Stop if the inventory lists a removed member
+      ansible.builtin.fail:
+        msg: >-
+          Cannot restore: the inventory lists members that were removed from the cluster: {{ removed | join(', ') }}.
+          No member was changed. Delete them from the inventory. To readmit one instead, stop its service, empty
+          its /var/lib/leasehold, and delete its line from {{ roster_file }}.
+      vars:
+        recorded: "{{ roster | dict2items | selectattr('value', 'eq', 'removed') | map(attribute='key') | list }}"
+        removed: "{{ groups.leasehold | intersect(recorded + found_removed) | sort }}"
+      when: not leasehold_restored_on and removed | length > 0

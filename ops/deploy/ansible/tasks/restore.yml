@@ -1,7 +1,8 @@
 # Restores the backup on one server. inspect.yml has verified that no member has data.
 
-- name: Restore the backup
-  vars:
+- name: Verify the backup on the server
+  when: inventory_hostname == restore_server
+  vars: &restore_command
     command: >-
       leasehold cluster restore /var/cache/leasehold.backup
       {{ '--password-file /etc/leasehold/backup.password' if leasehold_backup_password is defined else '' }}
@@ -26,6 +27,23 @@
           was taken. Delete it from the inventory, or name another server in leasehold_restore_on.
       when: "'note: ' ~ inventory_hostname ~ ' was removed from the cluster' in verified.stderr | default('')"
 
+# A removal that neither the backup nor the playbook has seen is known only to the operator.
+- name: Confirm the members
+  ansible.builtin.pause:
+    prompt: |-
+      The restored cluster will have these members: {{ groups.leasehold | difference(barred) | sort | join(', ') }}.
+      If you removed one of them after the backup was taken, abort with Ctrl-C and A, and delete it from the inventory.
+      Press Enter to restore
+  vars:
+    barred: >-
+      {{ hostvars[restore_server].verified.stderr | default('')
+         | regex_findall('note: (.+) was removed from the cluster') }}
+  when: not ansible_check_mode
+
+- name: Restore the backup
+  when: inventory_hostname == restore_server
+  vars: *restore_command
+  block:
     # A member creates its files even while it waits for a cluster, and the restore needs an empty directory.
     - name: Delete the files of a member that has never joined a cluster
       ansible.builtin.shell: |

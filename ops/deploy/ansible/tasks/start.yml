@@ -24,7 +24,7 @@
 - name: Wait until the member has a quorum
   ansible.builtin.shell: |
     cluster=$(leasehold cluster status --output json)
-    echo "$cluster" | grep -Eq '^  "mode": "(quorum|sole)"' && exit 0
+    echo "$cluster" | grep -Eq '^  "mode": "(quorum|sole)"' && echo "$cluster" && exit 0
     echo "$cluster" | grep -q '^  "reason": "replaced"' && exit 3
     leasehold status | tee /dev/stderr | grep -q '{{ inventory_hostname }} was removed from the cluster' && exit 3
     exit 1
@@ -39,6 +39,15 @@
   ansible.builtin.group_by:
     key: "{{ 'leasehold_removed' if formed.rc | default(0) == 3 else 'leasehold_joined' }}"
   changed_when: false
+
+- ansible.builtin.import_tasks: roster.yml
+  vars:
+    present: >-
+      {{ groups.leasehold_joined | default([]) | map('extract', hostvars, ['formed', 'stdout']) | map('from_json')
+         | map(attribute='members') | flatten | map(attribute='name') | list }}
+    # Members that are no longer in the inventory count too, in case an older inventory is used for a restore.
+    absent: "{{ groups.leasehold_removed | default([]) + (roster | list if present else []) }}"
+  when: not ansible_check_mode
 
 - name: Forbid the creation of another cluster
   ansible.builtin.template:
