@@ -87,7 +87,11 @@ fn after_a_restore_empty_members_join_unless_an_operator_has_removed_them() -> R
     }
     // The first listed server is empty and may create a cluster, but must join instead.
     let config = cluster.members[1].config_path().display().to_string();
-    cluster.members[1].succeed(&["cluster", "restore", &file, "--config", &config, "--yes"])?;
+    let restore = ["cluster", "restore", &file, "--config", &config];
+    let admitted = "will join automatically when they start with an empty data directory: m1, m4.";
+    refused(&cluster.members[1].command(&restore)?, &[admitted])?;
+    let said = cluster.members[1].succeed(&[&restore[..], &["--yes"]].concat())?;
+    ensure!(said.contains(admitted), "{said}");
     cluster.members.iter_mut().try_for_each(MemberProcess::start)?;
     let removed = cluster.members.remove(2);
     assert_eq!(formed(&cluster)?, id);

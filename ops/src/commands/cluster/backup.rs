@@ -175,7 +175,8 @@ fn restore_backup(file: &Path, arguments: &RestoreArguments) -> Result<()> {
     let writer = MemberId(summary.origin.member);
     let Some(mut config) = new_member(arguments, writer)? else { return Ok(()) };
     restore::check_target(&config)?;
-    confirm(arguments.yes, &consequences(&config, arguments))?;
+    let admissions = admissions(&config, &summary);
+    confirm(arguments.yes, &(consequences(&config, arguments) + &admissions))?;
     let statements = arguments.statements(true)?;
     let is_chosen = arguments.id.is_none() && config.written_id.is_none();
     let restored = loop {
@@ -195,7 +196,7 @@ fn restore_backup(file: &Path, arguments: &RestoreArguments) -> Result<()> {
     let (name, taken) = (&config.name, date(summary.origin.taken_at_seconds));
     println!(
         "restored {} from the backup of {taken}\n\
-         {name} is now the only member of the cluster; {wait}",
+         {name} is now the only member of the cluster; {wait}{admissions}",
         contents(&summary)
     );
     if arguments.resume {
@@ -209,6 +210,23 @@ fn restore_backup(file: &Path, arguments: &RestoreArguments) -> Result<()> {
         );
     }
     Ok(())
+}
+
+/// Returns further lines that name the members that need no token to join the restored cluster.
+fn admissions(config: &MemberConfig, summary: &BackupSummary) -> String {
+    let listed = config.bootstrap.iter().flat_map(|bootstrap| &bootstrap.members);
+    let is_admitted = |name: &&str| *name != config.name && !summary.removed_names.contains(*name);
+    let names = Vec::from_iter(listed.map(|member| member.name.as_str()).filter(is_admitted));
+    if names.is_empty() {
+        return String::new();
+    }
+    format!(
+        "\nThese members will join automatically when they start with an empty data directory: {}.\n\
+         If you removed one of them after the backup was taken, delete it from `bootstrap.members` \
+         before you start {}.",
+        names.join(", "),
+        config.name
+    )
 }
 
 /// Says whether known leases are renewed during the wait.
