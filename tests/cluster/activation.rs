@@ -163,3 +163,97 @@ fn a_change_succeeds_without_a_server_and_says_until_when_it_waits() -> Result<(
     })?;
     Ok(())
 }
+
+/// Pools at the two ends of those in [`network`], each within the share of one server.
+const ENDS: [[&str; 2]; 2] = [
+    ["10.16.2.1-10.16.2.20", "2001:db8:1::1:100/120"],
+    ["10.31.2.1-10.31.2.20", "2001:db8:1::1:f100/120"],
+];
+
+/// Replaces the pool of each family, and returns the warnings of the two commands.
+fn shrink(member: &MemberProcess, [ipv4, ipv6]: [&str; 2]) -> Result<[String; 2]> {
+    let set = |subnet, pool| warnings(member, &format!("subnet set {subnet} --pool {pool} --yes"));
+    Ok([set("10.16.0.0/12", ipv4)?, set("2001:db8:1::/64", ipv6)?])
+}
+
+/// Checks that each of the first `servers` offers an address in reply to the first message.
+fn offer_at_once(cluster: &Cluster, servers: usize, is_ipv6: bool, client: u32) -> Result<()> {
+    for server in 0..servers {
+        if is_ipv6 {
+            let solicit = Client6::new(client).solicit();
+            let leases = cluster.relay6(server)?.exchange(&solicit, TIMEOUT)?.leases();
+            ensure!(leases.iter().any(|lease| lease.starts_with("2001:db8:1::")), "{leases:?}");
+        } else {
+            offer(cluster, server, client)?;
+        }
+    }
+    let history = cluster.members[0].succeed(&["why", "--mac", &mac(client)])?;
+    ensure!(!history.contains("addresses_") && !history.contains("no_address"), "{history}");
+    Ok(())
+}
+
+/// Waits until both servers own a part of each pool, by repeating the configuration.
+fn with_shared_pools() -> Result<Cluster> {
+    let cluster = Cluster::start6(2, true, &network())?;
+    let file = cluster.folder().join("network.toml");
+    fs::write(&file, network())?;
+    let apply = format!("config apply {} --replaces any --yes", file.display());
+    let said = warnings(&cluster.members[0], &apply)?;
+    ensure!(!said.contains(PENDING), "{said}");
+    Ok(cluster)
+}
+
+#[test]
+fn both_servers_have_addresses_when_a_pool_has_shrunk_or_was_added() -> Result<()> {
+    let cluster = with_shared_pools()?;
+    let at = &cluster.members[0];
+    // The first pools lie within one share. The second ones are new.
+    for (client, [ipv4, ipv6]) in (0..).zip(ENDS) {
+        let said = warnings(at, &format!("subnet set 10.16.0.0/12 --pool {ipv4} --yes"))?;
+        offer_at_once(&cluster, 2, false, client).with_context(|| format!("{ipv4}: {said}"))?;
+        let said = warnings(at, &format!("subnet set 2001:db8:1::/64 --pool {ipv6} --yes"))?;
+        offer_at_once(&cluster, 2, true, client).with_context(|| format!("{ipv6}: {said}"))?;
+    }
+    Ok(())
+}
+
+#[test]
+fn both_servers_have_addresses_when_hosts_have_taken_the_share_of_one() -> Result<()> {
+    let network = NETWORK.replace("10.16.1.0-10.31.255.0", "10.16.1.1-10.16.1.8");
+    let cluster = Cluster::start_with(2, true, &network)?;
+    tests::cluster::has_its_share(&cluster.members[0], 2)?;
+    let file = cluster.folder().join("hosts.csv");
+    let rows = (1..=4).map(|host| format!("h{host},{},10.16.1.{host}\n", mac(host)));
+    fs::write(&file, format!("name,mac,address\n{}", String::from_iter(rows)))?;
+    let said = warnings(&cluster.members[0], &format!("host import {}", file.display()))?;
+    offer_at_once(&cluster, 2, false, 9).context(said)
+}
+
+#[test]
+fn a_pool_that_shrinks_to_the_share_of_an_unreachable_server_is_reported_as_held() -> Result<()> {
+    let mut held = [0, 0];
+    for pools in ENDS {
+        let mut cluster = with_shared_pools()?;
+        cluster.members[0].succeed(&["cluster", "transfer", "--to", "1"])?;
+        cluster.members[1].kill()?;
+        let said = shrink(&cluster.members[0], pools)?;
+        let is_held = said.each_ref().map(|said| {
+            let is_warning = |line: &str| {
+                line.contains("are held until 20") && line.contains("because m2 is unavailable")
+            };
+            said.lines().any(is_warning)
+        });
+        ensure!(!is_held[0] || said[0].contains(pools[0]), "{said:?}");
+        ensure!(!said[1].contains(pools[0]), "an edit reports only its own pools: {said:?}");
+        for family in 0..2 {
+            match is_held[family] {
+                true => held[family] += 1,
+                false => {
+                    offer_at_once(&cluster, 1, family == 1, 1).context(said[family].clone())?
+                }
+            }
+        }
+    }
+    assert_eq!(held, [1, 1], "each server owns one end of each pool");
+    Ok(())
+}

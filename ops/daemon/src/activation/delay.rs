@@ -1,9 +1,10 @@
 //! Decides whether the addresses of a committed change can be assigned yet, and if not, why.
 
+use ops_status::capacity::Shortage;
 use replication_ledger::{
     BindingState, Globals, KeyRange, Layout, LeaseKey, LedgerView, MemberId, MemberRecord,
-    Ownership, Reserved, Timestamp, WaitKind, authority_end, is_clear, overlapping_bindings,
-    unsettled_servers, wait_of, wait_of_unassigned,
+    Ownership, Reserved, Timestamp, WaitKind, authority_end, is_clear, moves_are_suspended,
+    overlapping_bindings, unsettled_servers, wait_of, wait_of_unassigned,
 };
 
 /// The reason why a change is not fully in effect.
@@ -13,6 +14,8 @@ pub(super) enum Cause {
     Transfer,
     /// This server does not take part in the transfer.
     AbsentServer(MemberId),
+    /// This unavailable server owns the free addresses of a pool.
+    AbsentOwner(MemberId),
     /// Leases may be missing since a recovery.
     Recovery,
     /// Another client may still use the address.
@@ -59,6 +62,29 @@ impl<V: LedgerView> Judge<'_, V> {
             }
             _ => None,
         })
+    }
+
+    /// Returns the delay until every reachable server has a free address in this pool. A pool
+    /// that is simply full has none.
+    // [AV-Q5]
+    pub(super) fn pool(&self, pool: KeyRange) -> Option<(KeyRange, Delay)> {
+        let globals = self.view.globals();
+        let shortage = Shortage::of(pool, self.view, self.reachable)?;
+        let donated = (shortage.has_donor && !moves_are_suspended(globals))
+            .then_some((pool, (Cause::Transfer, None)));
+        let unowned = globals.ownership.within(pool).filter_map(|(part, ownership)| {
+            let Ownership::Disowned { last, index } = ownership else { return None };
+            Some((part, self.of_transfer(part, last, index)))
+        });
+        let held = shortage.absent_owners.into_iter().filter_map(|id| {
+            let until = end_of_service(globals, globals.members.get(&id)?);
+            Some(match until > globals.log_time.at {
+                true => (pool, (Cause::AbsentOwner(id), Some(until))),
+                false => (pool, (Cause::Transfer, None)),
+            })
+        });
+        // The earliest source of addresses ends the shortage.
+        donated.into_iter().chain(unowned).chain(held).min_by_key(|(_, (_, until))| *until)
     }
 
     fn of_transfer(&self, part: KeyRange, last: Option<MemberId>, index: u64) -> Delay {

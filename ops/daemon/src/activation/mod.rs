@@ -1,7 +1,8 @@
 //! Waits until a committed change of hosts or of the configuration is in effect on all servers.
 //!
-//! A commit is not enough, for two reasons. A newly reserved address or a new pool may first have
-//! to leave its previous owner (AV-Q5). And the other servers apply each entry a moment later.
+//! A commit is not enough. A newly reserved address or a new pool may first have to leave its
+//! previous owner (AV-Q5). A server may be left without a free address in a pool, until another one
+//! has transferred some. And the other servers apply each entry a moment later.
 //! The wait is bounded and never fails: whatever is left becomes a warning.
 
 mod delay;
@@ -13,6 +14,7 @@ use crate::running_member::RunningMember;
 use crate::scan::SCAN_LEN;
 use delay::{Cause, Delay, Judge, end_of_service};
 use futures_util::future::join_all;
+use ops_status::capacity::Shortage;
 use ops_status::report::Report;
 use replication_ledger::{
     Host, KeyRange, KeyUse, Layout, LeaseKey, LedgerView, MemberId, Ownership, Reserved, Role,
@@ -38,6 +40,10 @@ const QUESTION_PAUSES: (Duration, Duration) = (Duration::from_millis(1), Duratio
 pub(crate) struct Activation {
     reserved: Vec<LeaseKey>,
     ranges: Vec<KeyRange>,
+    /// The pools in which the change may have left a server without a free address.
+    pools: BTreeSet<KeyRange>,
+    /// The change cannot have caused a long wait for a pool, so only transfers count.
+    omits_held_pools: bool,
     /// The caller reports the leases of other clients itself.
     omits_leases: bool,
 }
@@ -46,14 +52,21 @@ pub(crate) struct Activation {
 pub(crate) struct Before {
     index: u64,
     reserved: BTreeSet<LeaseKey>,
+    short_pools: BTreeSet<KeyRange>,
 }
 
 impl Before {
-    /// Reads the state. A whole configuration is answerable for all its reservations, even if it is
-    /// applied a second time. An edit is answerable only for new ones.
+    /// Reads the state. A whole configuration is answerable for all its reservations and pools,
+    /// even if it is applied a second time. An edit is answerable only for new reservations, and
+    /// for pools that had no shortage.
     pub(crate) fn read(running: &RunningMember, is_edit: bool) -> Before {
+        let reachable = reachable(running);
         running.read(|view| Before {
             index: view.globals().applied_index,
+            short_pools: Layout::of(view)
+                .pools()
+                .filter(|pool| is_edit && Shortage::of(*pool, view, &reachable).is_some())
+                .collect(),
             reserved: Layout::of(view).reservations().filter(|_| is_edit).collect(),
         })
     }
@@ -65,7 +78,9 @@ impl Activation {
         running.read(|view| {
             let layout = Layout::of(view);
             let new = layout.reservations().filter(|key| !before.reserved.contains(key));
-            let mut activation = Activation { reserved: new.collect(), ..Activation::default() };
+            let pools = layout.pools().filter(|pool| !before.short_pools.contains(pool)).collect();
+            let mut activation =
+                Activation { reserved: new.collect(), pools, ..Activation::default() };
             for (part, key_use) in transfers(view, before.index).flat_map(|part| layout.parts(part))
             {
                 match key_use {
@@ -94,10 +109,14 @@ impl Activation {
             let own = |host: &Host| Vec::from_iter(host.vpn_addresses().chain(host.lease_keys()));
             self.reserved
                 .extend(names.flat_map(|name| view.hosts().get(name)).flat_map(|host| own(host)));
+            let layout = Layout::of(view);
+            self.pools.extend(self.reserved.iter().filter_map(|key| layout.pool_of(*key)));
         });
+        self.omits_held_pools = true;
     }
 
-    /// Returns the activation of all reserved addresses that are still being transferred.
+    /// Returns the activation of all addresses that are still being transferred to reservations,
+    /// or to servers that have none.
     pub(crate) fn of_earlier_changes(running: &RunningMember) -> Activation {
         let reachable = reachable(running);
         running.read(|view| {
@@ -106,7 +125,8 @@ impl Activation {
             let reserved = parts.filter(|(_, key_use)| *key_use == KeyUse::Reserved);
             let is_moving = |key: &LeaseKey| judge.reservation(*key).is_some_and(is_transfer);
             let reserved = reserved.flat_map(|(part, _)| keys(part)).filter(is_moving).collect();
-            Activation { reserved, ..Activation::default() }
+            let pools = Layout::of(view).pools().collect();
+            Activation { reserved, pools, omits_held_pools: true, ..Activation::default() }
         })
     }
 
@@ -176,6 +196,19 @@ impl Activation {
             let judge = Judge { view, index, reachable: &reachable };
             self.ranges.retain(|range| is_moving(*range, judge.range(*range)));
         });
+        for portion in Vec::from_iter(std::mem::take(&mut self.pools)).chunks(SCAN_LEN) {
+            running.read(|view| {
+                let judge = Judge { view, index, reachable: &reachable };
+                for pool in portion {
+                    let Some((part, delay)) = judge.pool(*pool) else { continue };
+                    if (is_transfer(delay) || !self.omits_held_pools)
+                        && is_moving(part, Some(delay))
+                    {
+                        self.pools.insert(*pool);
+                    }
+                }
+            });
+        }
         moving
     }
 }

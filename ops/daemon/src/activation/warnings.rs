@@ -3,30 +3,58 @@
 use super::delay::{Cause, Delay};
 use crate::tls::certificates::date;
 use ops_api::leases6::lease_text;
-use replication_ledger::{Globals, KeyRange, Layout, LedgerView, MemberId, Timestamp};
-use std::collections::BTreeMap;
+use replication_ledger::{Globals, KeyRange, Layout, LeaseKey, LedgerView, MemberId, Timestamp};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The start of each warning. Programs may match it.
 const PREFIX: &str = "not yet in effect";
 
 /// Returns one warning for each cause.
 pub(super) fn of_addresses(view: &impl LedgerView, delays: &[(KeyRange, Delay)]) -> Vec<String> {
-    let mut groups: BTreeMap<Cause, (KeyRange, u64, Option<Timestamp>)> = BTreeMap::new();
+    let mut groups: BTreeMap<Cause, (BTreeSet<KeyRange>, Option<Timestamp>)> = BTreeMap::new();
     for (range, (cause, until)) in delays {
-        let (_, count, latest) = groups.entry(*cause).or_insert((*range, 0, *until));
-        (*count, *latest) = (*count + range.size(), (*latest).max(*until));
+        let (ranges, latest) = groups.entry(*cause).or_default();
+        ranges.insert(*range);
+        *latest = (*latest).max(*until);
     }
     let globals = view.globals();
-    let warning = |(cause, (first, count, until)): (Cause, (KeyRange, u64, Option<Timestamp>))| {
+    let warnings = groups.into_iter().filter_map(|(cause, (ranges, until))| {
+        let first = *ranges.first()?;
         let place = Place::of(view, first);
-        let subject = subject(place.as_ref(), count);
         let until = until.map_or_else(|| "yet".to_owned(), |until| deadline(globals, until));
-        format!(
-            "{PREFIX}: {subject} cannot be assigned {until}, because {}",
-            reason(globals, cause, place.as_ref())
-        )
-    };
-    groups.into_iter().map(warning).collect()
+        let effect = match cause {
+            Cause::AbsentOwner(_) => {
+                format!("the free {} are held", of_pools(globals, first, ranges.len()))
+            }
+            _ => format!("{} cannot be assigned", subject(place.as_ref(), count(&ranges))),
+        };
+        let reason = reason(globals, cause, place.as_ref());
+        Some(format!("{PREFIX}: {effect} {until}, because {reason}"))
+    });
+    warnings.collect()
+}
+
+/// Counts the addresses of ranges that may overlap.
+fn count(ranges: &BTreeSet<KeyRange>) -> u64 {
+    let (mut count, mut counted_to) = (0, None::<LeaseKey>);
+    for range in ranges {
+        let rest = counted_to.filter(|last| *last >= range.first_address());
+        let repeated =
+            rest.map_or(0, |last| range.part(range.first, last.ip.min(range.last)).size());
+        count += range.size() - repeated;
+        counted_to = counted_to.max(Some(range.last_address()));
+    }
+    count
+}
+
+fn of_pools(globals: &Globals, first: KeyRange, count: usize) -> String {
+    if globals.spaces.is_ipv6(first.vpn) {
+        return "addresses or prefixes of some IPv6 pools".to_owned();
+    }
+    let address = format!("{}-{}", first.first, first.last);
+    let place = Place { address, vpn: ops_config::vpn_of_number(globals, first.vpn) };
+    let noun = if count == 1 { "pool" } else { "pools" };
+    format!("addresses of the {noun} {}", subject(Some(&place), count as u64))
 }
 
 /// Returns the warning about a server that is out of contact, and may serve until `until`.
@@ -99,7 +127,9 @@ fn reason(globals: &Globals, cause: Cause, place: Option<&Place>) -> String {
         Cause::Transfer => "the servers have not finished a transfer of addresses. This normally \
                             takes a few seconds; `leasehold status` shows any problem"
             .to_owned(),
-        Cause::AbsentServer(id) if globals.members.get(&id).is_some_and(|known| known.removed) => {
+        Cause::AbsentServer(id) | Cause::AbsentOwner(id)
+            if globals.members.get(&id).is_some_and(|known| known.removed) =>
+        {
             format!(
                 "the removed server {} may have granted a conflicting lease. See `leasehold wait \
                  list`",
@@ -109,6 +139,11 @@ fn reason(globals: &Globals, cause: Cause, place: Option<&Place>) -> String {
         Cause::AbsentServer(id) => format!(
             "{} is unavailable and may have granted a conflicting lease. The wait ends when that \
              server returns",
+            name(globals, id)
+        ),
+        Cause::AbsentOwner(id) => format!(
+            "{} is unavailable and may have assigned them. New clients cannot get these addresses \
+             unless that server returns earlier. See `leasehold wait list`",
             name(globals, id)
         ),
         Cause::Recovery => "leases may be missing since a restore or a partner-down. See \
@@ -126,4 +161,16 @@ fn reason(globals: &Globals, cause: Cause, place: Option<&Place>) -> String {
 
 fn name(globals: &Globals, id: MemberId) -> &str {
     globals.members.get(&id).map_or("a server", |member| &member.name)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_address_of_several_ranges_counts_once() {
+        let any = KeyRange::one(LeaseKey::global([10, 0, 0, 0].into()));
+        let range = |(first, last)| any.part([10, 0, 0, first].into(), [10, 0, 0, last].into());
+        assert_eq!(count(&[(1, 9), (1, 4), (3, 3), (8, 12), (20, 20)].map(range).into()), 13);
+    }
 }

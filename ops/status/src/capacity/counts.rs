@@ -169,3 +169,31 @@ impl UnsharedPool {
         Layout::of(view).pools().filter_map(of_pool).collect()
     }
 }
+
+/// A server in service has no free address in a pool.
+#[derive(Debug)]
+pub struct Shortage {
+    /// A reachable server has enough free addresses to transfer some without a request.
+    pub has_donor: bool,
+    /// The unavailable servers that own free addresses of the pool.
+    pub absent_owners: Vec<MemberId>,
+}
+
+impl Shortage {
+    /// Returns the shortage in one of [`Layout::pools`], if there is one.
+    pub fn of(pool: KeyRange, view: &impl LedgerView, reachable: &[MemberId]) -> Option<Shortage> {
+        let globals = view.globals();
+        let (mut is_short, mut has_donor, mut absent_owners) = (false, false, Vec::new());
+        for (id, server) in globals.servers() {
+            let free = view.free_count(id, pool);
+            if server.serves() && reachable.contains(&id) {
+                is_short |= free == 0 && !globals.draining.contains(&id);
+                // [AV-Q5] A server's last address moves only when a client needs it.
+                has_donor |= free >= 2;
+            } else if free > 0 {
+                absent_owners.push(id);
+            }
+        }
+        is_short.then_some(Shortage { has_donor, absent_owners })
+    }
+}

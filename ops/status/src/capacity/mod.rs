@@ -11,7 +11,7 @@ mod tests;
 mod views;
 
 pub use catalog::{Catalog, EntryId, Pool};
-pub use counts::{Counts, Owners, UnsharedPool};
+pub use counts::{Counts, Owners, Shortage, UnsharedPool};
 pub use views::{Entry, PoolUse, Snapshot};
 
 use crate::trend::Trends;
