@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use anyhow::{Context, Result, ensure};
 use tests::bootstrap::{SECRET, formed, listed, wipe};
@@ -77,7 +77,10 @@ fn after_a_restore_empty_members_join_unless_an_operator_has_removed_them() -> R
     let id = formed(&cluster)?;
     wait::success(|| cluster.members[0].succeed(&["cluster", "remove", "m3", "--yes"]).map(drop))?;
     let file = cluster.folder().join("backup").display().to_string();
+    let now = || SystemTime::UNIX_EPOCH.elapsed().map(|time| time.as_secs());
+    let before_backup = now()?;
     cluster.members[0].succeed(&["cluster", "backup", &file, "--no-password"])?;
+    let after_backup = now()?;
     let checked = cluster.members[0].command(&["cluster", "restore", &file, "--check"])?;
     let notes = String::from_utf8(checked.stderr)?;
     assert_eq!(notes, "note: m3 was removed from the cluster before this backup was taken\n");
@@ -85,6 +88,8 @@ fn after_a_restore_empty_members_join_unless_an_operator_has_removed_them() -> R
         member.kill()?;
         fs::remove_dir_all(member.data_dir())?;
     }
+    // The time of the restore must differ from that of the backup.
+    wait::hold(Duration::from_secs(4));
     // The first listed server is empty and may create a cluster, but must join instead.
     let config = cluster.members[1].config_path().display().to_string();
     let restore = ["cluster", "restore", &file, "--config", &config];
@@ -96,6 +101,12 @@ fn after_a_restore_empty_members_join_unless_an_operator_has_removed_them() -> R
     let removed = cluster.members.remove(2);
     assert_eq!(formed(&cluster)?, id);
     waits_because(&removed, &["m3 was removed"])?;
+    let backup_time = wait::until("the restore's event", wait::TIMEOUT, || {
+        let (_, events) = cluster.members[1].get("/v1/cluster/events").ok()?;
+        let events: serde_json::Value = serde_json::from_str(&events).ok()?;
+        events["items"].as_array()?.iter().find_map(|event| event["backup_time"].as_u64())
+    })?;
+    ensure!((before_backup - 2..=after_backup + 1).contains(&backup_time), "{backup_time}");
 
     // A script that still joins the members itself succeeds.
     let token = cluster.members[1].succeed(&["cluster", "token"])?;

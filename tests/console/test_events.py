@@ -86,7 +86,7 @@ def test_restore_is_not_shown_as_a_partner_down(empty, browser):
     with running_member(2, "dhcp-b", backup=backup) as restored:
         browser.sign_in(restored)
         browser.open("events")
-        browser.see("Restored from a backup")
+        browser.see("Restored from the backup of 20")
         assert "Partner-down" not in browser.column("Events", "Event")
         browser.reset()
 

@@ -161,4 +161,8 @@ pub struct ClusterEvent {
     /// omitted.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub restored: bool,
+    /// If `restored` is true, the time of the cluster state that the backup contained, as a Unix
+    /// timestamp; otherwise omitted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backup_time: Option<u64>,
 }

@@ -75,6 +75,7 @@ impl RecentEvents {
             conflicts: 0,
             hosts,
             restored,
+            backup_time: None,
         });
     }
 

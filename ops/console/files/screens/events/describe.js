@@ -2,7 +2,7 @@
 
 import { count, number } from "../../lib/format.js";
 import { href, leaseHref } from "../../lib/location.js";
-import { duration } from "../../lib/time.js";
+import { dateTime, duration } from "../../lib/time.js";
 
 /** @import { TimedEvent } from "./lanes.js" */
 /** @typedef {{tone: Tone, title: string, details?: string, target?: string}} Description */
@@ -86,7 +86,12 @@ const conflict = (address, vpn) => ({
  */
 export function describe(event, messages) {
   const { kind, lease, lease6, revision, seconds } = event;
-  if (event.restored) return { tone: "info", title: "Restored", details: "Restored from a backup" };
+  if (event.backup_time != null)
+    return {
+      tone: "info",
+      title: "Restored",
+      details: `Restored from the backup of ${dateTime(event.backup_time)}`,
+    };
   if (kind === "member_lost")
     return { tone: "critical", title: "Unreachable", details: lossDetails(event) };
   if (kind === "quorum_restored")
