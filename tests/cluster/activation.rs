@@ -257,3 +257,31 @@ fn a_pool_that_shrinks_to_the_share_of_an_unreachable_server_is_reported_as_held
     assert_eq!(held, [1, 1], "each server owns one end of each pool");
     Ok(())
 }
+
+#[test]
+fn the_advice_to_release_names_the_vpn_and_the_release_reports_a_further_wait() -> Result<()> {
+    let subnet = |vpn| {
+        format!(
+            "[[subnet]]\nprefix = '10.1.0.0/24'\npools = ['10.1.0.10-10.1.0.19']\n\
+             relays = ['127.0.1.1']\n{vpn}\n"
+        )
+    };
+    let network = subnet("") + &subnet("vpn = 'red'");
+    let mut cluster = Cluster::start_with(2, true, &network)?;
+    cluster.members[0].succeed(&["cluster", "transfer", "--to", "1"])?;
+    let address = Client::new(1).within(b"\0red").obtain(&cluster.relay(1, 0)?)?.yiaddr;
+    let file = cluster.folder().join("network.toml");
+    let entry = format!("[[subnet.reservation]]\nmac = '{}'\naddress = '{address}'", mac(2));
+    fs::write(&file, network + &entry)?;
+    let apply = format!("config apply {} --replaces any --yes", file.display());
+    let said = warnings(&cluster.members[0], &apply)?;
+    ensure!(said.contains(&format!("{address} in VPN red cannot be assigned until 20")), "{said}");
+    let release = format!("lease release {address} --vpn 'red' --now");
+    ensure!(said.contains(&format!("`leasehold {release}`")), "{said}");
+
+    cluster.members[1].kill()?;
+    let said = warnings(&cluster.members[0], &format!("{} --yes", release.replace('\'', "")))?;
+    ensure!(said.contains(&format!("warning: {PENDING} on m2, which is unreachable")), "{said}");
+    ensure!(said.contains(&format!("{address} in VPN red cannot be assigned until 20")), "{said}");
+    Ok(())
+}

@@ -19,6 +19,8 @@ pub const WAITS_PATH: &str = "/v1/waits";
 pub const RESUME_PATH: &str = "/v1/cluster/resume";
 /// Frees the address of a device that is gone.
 pub const VACATE_PATH: &str = "/v1/leases/{ip}/vacate";
+/// In the response to a release: one warning about a reservation that is not yet in effect.
+pub const WARNING_HEADER: &str = "Leasehold-Warning";
 
 /// The command that ends a wait for all pools.
 pub const RESUME_COMMAND: &str = "leasehold cluster resume";

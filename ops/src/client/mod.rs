@@ -361,10 +361,10 @@ impl AdminClient {
         self.decode(self.call(Method::POST, path, "application/json", body)?)
     }
 
-    /// Does the same as [`AdminClient::post`] for a response without a body.
+    /// Does the same as [`AdminClient::post`] for a response without a body. Prints its warnings.
     pub(crate) fn post_for_nothing(&self, path: &str, body: &impl Serialize) -> Result<()> {
         let body = serde_json::to_string(body).context("cannot encode the request as JSON")?;
-        self.call(Method::POST, path, "application/json", body).map(drop)
+        self.call(Method::POST, path, "application/json", body).map(print_warnings)
     }
 
     /// Sends a PUT request with a JSON body.
@@ -378,9 +378,9 @@ impl AdminClient {
         self.decode(self.call(Method::PUT, path, "text/toml", text.to_owned())?)
     }
 
-    /// Sends a DELETE request.
+    /// Sends a DELETE request, and prints the warnings of the response.
     pub(crate) fn delete(&self, path: &str) -> Result<()> {
-        self.call(Method::DELETE, path, "text/plain", String::new()).map(drop)
+        self.call(Method::DELETE, path, "text/plain", String::new()).map(print_warnings)
     }
 
     /// Sends a DELETE request, and returns the JSON of the response.
@@ -533,6 +533,12 @@ pub(crate) fn escape(text: &str) -> String {
         }
     }
     escaped
+}
+
+fn print_warnings(response: Response<ureq::Body>) {
+    for warning in response.headers().get_all(ops_api::waits::WARNING_HEADER) {
+        eprintln!("warning: {}", String::from_utf8_lossy(warning.as_bytes()));
+    }
 }
 
 #[cfg(test)]

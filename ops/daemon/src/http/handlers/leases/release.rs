@@ -13,39 +13,40 @@ use crate::process::{events, targets};
 use crate::runtime;
 use axum::Extension;
 use axum::extract::State;
-use axum::http::StatusCode;
+use axum::http::{HeaderValue, StatusCode};
+use axum::response::{AppendHeaders, IntoResponse, Response};
 use ops_api::leases::{LEASE_PATH, Lease};
 use ops_api::tokens::Permission::Operate;
-use ops_api::waits::{VACATE_PATH, Vacate};
+use ops_api::waits::{VACATE_PATH, Vacate, WARNING_HEADER};
 use replication_ledger::{
     Binding, BindingState, Command, LedgerView, Outcome, Refusal, VpnAddress, VpnNumber,
 };
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::delete(
+        ending(Operation::delete(
             LEASE_PATH,
             "Releases a lease, or ends the quarantine of a declined address",
-        )
-        .query::<VpnQuery>()
-        .returns_nothing()
-        .refuses(&[404])
-        .refuses(CHANGE)
+        ))
         .route(Operate, release)
         .checking_label(),
-        Operation::post(
+        ending(Operation::post(
             VACATE_PATH,
             "Frees the address of a device that has left the network, so that it can be \
              reassigned immediately",
-        )
-        .query::<VpnQuery>()
+        ))
         .body::<Vacate>()
-        .returns_nothing()
-        .refuses(&[404])
-        .refuses(CHANGE)
         .route(Operate, vacate)
         .checking_label(),
     ]
+}
+
+/// Describes the parameters and responses of an operation that calls [`end_lease`].
+pub(super) fn ending(operation: Operation) -> Operation {
+    let meaning = "If the freed address is reserved, a reason why its reservation is not yet in \
+                   effect. The header may occur several times";
+    let operation = operation.query::<VpnQuery>().returns_header(WARNING_HEADER, meaning);
+    operation.refuses(&[404]).refuses(CHANGE)
 }
 
 pub(crate) async fn release(
@@ -54,7 +55,7 @@ pub(crate) async fn release(
     Extension(Caller { label, .. }): Extension<Caller>,
     Path(ip): Path<String>,
     Query(query): Query<VpnQuery>,
-) -> Result<StatusCode, ApiError> {
+) -> Result<Response, ApiError> {
     let address = meant(&api, &ip, query.vpn)?;
     check_label(&api, address, label)?;
     let is_declined = |binding: &&Binding| binding.state == BindingState::Declined;
@@ -70,7 +71,7 @@ async fn vacate(
     Path(ip): Path<String>,
     Query(query): Query<VpnQuery>,
     Body(shown): Body<Vacate>,
-) -> Result<StatusCode, ApiError> {
+) -> Result<Response, ApiError> {
     let address = meant(&api, &ip, query.vpn)?;
     check_label(&api, address, label)?;
     let found = api.backend.read(|view| {
@@ -121,7 +122,7 @@ pub(super) async fn end_lease(
     address: VpnAddress,
     caller: CallerName,
     what: &'static str,
-) -> Result<StatusCode, ApiError> {
+) -> Result<Response, ApiError> {
     let is_freed = matches!(command, Command::Vacate { .. });
     match commit(api, command).await? {
         Outcome::Refused(Refusal::NoSuchBinding) => Err(no_lease(api, address)),
@@ -139,10 +140,13 @@ pub(super) async fn end_lease(
                 %address
             );
             // The new device of a reservation may start as soon as the command returns.
-            if is_freed && let Some(activation) = Activation::of_reserved(&api.backend, key) {
-                drop(activation.wait(&api.backend, api.activation_limit).await);
-            }
-            Ok(StatusCode::NO_CONTENT)
+            let warnings = match Activation::of_reserved(&api.backend, key).filter(|_| is_freed) {
+                Some(activation) => activation.wait(&api.backend, api.activation_limit).await,
+                None => Vec::new(),
+            };
+            let values = warnings.into_iter().filter_map(|text| HeaderValue::try_from(text).ok());
+            let headers = AppendHeaders(values.map(|value| (WARNING_HEADER, value)));
+            Ok((StatusCode::NO_CONTENT, headers, ()).into_response())
         }
     }
 }

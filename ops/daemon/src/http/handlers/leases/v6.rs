@@ -1,12 +1,12 @@
 //! `/v1/leases6`: lists, shows and ends the leases of IPv6 addresses and delegated prefixes.
 
 use super::listing::{ClientFilter, FamilyFilter, Listing, parameter};
-use super::release::{end_lease, is_in_use, vacating};
+use super::release::{end_lease, ending, is_in_use, vacating};
 use super::{VpnQuery, meant_vpn};
 use crate::http::auth::callers::Caller;
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
-use crate::http::openapi::{CHANGE, Operation};
+use crate::http::openapi::Operation;
 use crate::http::request::{Body, Path, Query};
 use crate::http::routes::Route;
 use crate::http::state::Api;
@@ -14,7 +14,7 @@ use crate::running_member::View;
 use crate::runtime::{self, blocking};
 use crate::scan::next_space;
 use axum::extract::State;
-use axum::http::StatusCode;
+use axum::response::Response;
 use axum::{Extension, Json};
 use ops_api::leases6::{
     LEASE6_PATH, LEASES6_PATH, Lease6, Lease6Page, VACATE6_PATH, Vacate6, parse_lease,
@@ -78,9 +78,6 @@ struct Filter6 {
 }
 
 pub(super) fn routes() -> Vec<Route> {
-    let ending = |operation: Operation| {
-        operation.query::<VpnQuery>().returns_nothing().refuses(&[404]).refuses(CHANGE)
-    };
     vec![
         Operation::get(LEASES6_PATH, "Lists the IPv6 leases that match all given filters")
             .query::<Lease6Query>()
@@ -232,7 +229,7 @@ pub(crate) async fn release(
     Extension(Caller { label, .. }): Extension<Caller>,
     Path(ip): Path<String>,
     Query(query): Query<VpnQuery>,
-) -> Result<StatusCode, ApiError> {
+) -> Result<Response, ApiError> {
     let (binding, _) = meant(&api, &ip, query, label)?;
     let end = match binding.state {
         BindingState::Declined => vacating(&binding),
@@ -248,7 +245,7 @@ async fn vacate(
     Path(ip): Path<String>,
     Query(query): Query<VpnQuery>,
     Body(shown): Body<Vacate6>,
-) -> Result<StatusCode, ApiError> {
+) -> Result<Response, ApiError> {
     let (binding, lease) = meant(&api, &ip, query, label)?;
     // The same moment of the log's time may be shown a second apart.
     if lease.assignment.duid != shown.duid || lease.cltt.abs_diff(shown.cltt) > 1 {
