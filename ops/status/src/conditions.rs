@@ -48,6 +48,7 @@ pub(crate) enum Condition<'f> {
     MemberReplaced,
     DuidsChange { leases: u64 },
     Uncovered(&'f Uncovered),
+    UnresolvedName(&'f str),
 }
 
 impl Condition<'_> {
@@ -74,6 +75,7 @@ impl Condition<'_> {
             | Condition::AdminCallsRefused { .. }
             | Condition::MemberReplaced
             | Condition::Uncovered(_)
+            | Condition::UnresolvedName(_)
             | Condition::DuidsChange { .. } => Effect::Harmless,
         }
     }
@@ -124,6 +126,7 @@ pub(crate) fn of(findings: &Findings) -> Vec<Condition<'_>> {
         is_buffer_small,
         refused_reply,
         uncovered,
+        unresolved_name,
         readings,
         // Clients cause these. `verdict::clients` reports them for the whole cluster.
         unserved: _,
@@ -160,6 +163,7 @@ pub(crate) fn of(findings: &Findings) -> Vec<Condition<'_>> {
     });
     all.extend(unexplained.map(|(to, error)| Condition::RefusedReply { to: *to, error }));
     all.extend(uncovered.iter().map(Condition::Uncovered));
+    all.extend(unresolved_name.as_deref().map(Condition::UnresolvedName));
     all.extend(readings.iter().flat_map(of_readings));
     all
 }

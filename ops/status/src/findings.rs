@@ -60,6 +60,9 @@ pub struct Findings {
     /// Its own name and addresses that HTTPS clients may be unable to verify.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub uncovered: Option<Uncovered>,
+    /// Its own DNS name, if it cannot find the addresses that its admin certificate should cover.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unresolved_name: Option<String>,
     /// The values of its metrics. Releases before 0.4.0 do not send them.
     pub readings: Option<Readings>,
 }

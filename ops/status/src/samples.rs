@@ -107,6 +107,7 @@ pub(crate) fn faults() -> Vec<(Findings, Effect)> {
         read(json!({"replaced_members": 1})),
         read(json!({"duid_changes": 21})),
         found(json!({"uncovered": {"names": ["192.0.2.2"], "issuer": "cluster"}})),
+        found(json!({"unresolved_name": "dhcp-b.example.net"})),
         read(json!({"backup_age": 37 * 3600})),
         read(json!({"backup_timer_age": 37 * 3600})),
     ];

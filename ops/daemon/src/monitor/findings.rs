@@ -94,6 +94,7 @@ impl Monitor {
         let mut findings = Findings {
             readings: Some(self.meter.readings()),
             uncovered: self.sources.certificates.uncovered(),
+            unresolved_name: self.sources.certificates.unresolved_name(),
             ..self.socket_findings()
         };
         let Some(path) = self.path.get() else { return findings };

@@ -87,9 +87,21 @@ impl Certificates {
             admin.and_then(|pem| CertificateDer::from_pem_slice(pem.as_bytes()).ok());
     }
 
+    /// Records the result of a lookup. If it has failed, the previous addresses are kept.
     pub(super) fn set_reached_at(&self, name: Option<String>, addresses: BTreeSet<IpAddr>) {
         let mut in_force = self.lock();
-        (in_force.own_name, in_force.own_addresses) = (name, addresses);
+        in_force.own_name = name;
+        if !addresses.is_empty() {
+            in_force.own_addresses = addresses;
+        }
+    }
+
+    /// Returns the member's DNS name if [`Self::uncovered`] needs addresses that are unknown.
+    pub(crate) fn unresolved_name(&self) -> Option<String> {
+        let in_force = self.lock();
+        let name = in_force.own_name.as_ref().filter(|_| in_force.own_addresses.is_empty())?;
+        let suffices = in_force.configured_admin.as_ref().is_some_and(|admin| covers(admin, name));
+        (!suffices).then(|| name.clone())
     }
 
     pub(super) fn own_addresses(&self) -> BTreeSet<IpAddr> {
@@ -222,6 +234,17 @@ mod tests {
         assert_eq!(uncovered("192.0.2.1", None), "");
         assert_eq!(uncovered("a.example.net", None), "192.0.2.1");
         assert_eq!(uncovered("b.example.net", Some("a.example.net")), "a.example.net 192.0.2.1");
+    }
+
+    #[test]
+    fn a_name_is_reported_as_unresolved_until_a_lookup_has_succeeded() {
+        let (certificates, name) = (Certificates::default(), Some("a.example.net".to_owned()));
+        assert_eq!(certificates.unresolved_name(), None);
+        certificates.set_reached_at(name.clone(), BTreeSet::new());
+        assert_eq!(certificates.unresolved_name(), name);
+        certificates.set_reached_at(name.clone(), [[192, 0, 2, 1].into()].into());
+        certificates.set_reached_at(name, BTreeSet::new());
+        assert_eq!((certificates.unresolved_name(), certificates.own_addresses().len()), (None, 1));
     }
 
     #[test]

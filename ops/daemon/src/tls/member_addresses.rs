@@ -32,9 +32,7 @@ pub(crate) async fn watch(config: MemberConfig, certificates: Certificates) {
         let mut addresses = receiver.await.unwrap_or_default();
         addresses.retain(|address| address.is_ipv4() || listen.is_ipv6());
         let interval = if addresses.is_empty() { RETRY_INTERVAL } else { INTERVAL };
-        if !addresses.is_empty() {
-            certificates.set_reached_at(name.map(str::to_owned), addresses);
-        }
+        certificates.set_reached_at(name.map(str::to_owned), addresses);
         tokio::time::sleep(interval).await;
     }
 }

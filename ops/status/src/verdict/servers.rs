@@ -252,6 +252,17 @@ pub(crate) fn describe(condition: Condition<'_>, name: &str) -> ServiceProblem {
             "Make sure that no two devices share the identifier that `clients6.identify_by` selects.",
         ),
         Condition::Uncovered(found) => uncovered(name, found),
+        Condition::UnresolvedName(own) => problem(
+            ProblemKind::CertificateAddress,
+            Notice,
+            format!("It is unknown whether the admin certificate of {name} covers its address"),
+            format!(
+                "{name} cannot resolve its own name, {own}, to an address other than loopback. \
+                 HTTPS clients that connect by address may reject the certificate. DHCP is not \
+                 affected."
+            ),
+            format!("Correct DNS or /etc/hosts on {name}, or put its address in `admin.listen`."),
+        ),
     };
     match condition.effect() {
         Effect::CannotServe { is_ipv6 } => of_family(is_ipv6, found),
