@@ -4,6 +4,7 @@ mod blocked;
 mod history;
 mod label_limit;
 mod list;
+pub(super) mod matching;
 mod obstacle;
 mod occupied;
 pub(super) mod overlaps6;

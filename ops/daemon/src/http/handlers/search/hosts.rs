@@ -2,6 +2,7 @@
 
 use crate::http::error::ApiError;
 use crate::http::handlers::hosts::HostKind;
+use crate::http::handlers::hosts::matching::{has_term, is_within, key_octets, push_addresses};
 use crate::http::openapi::Operation;
 use crate::http::request::Query;
 use crate::http::routes::Route;
@@ -13,11 +14,8 @@ use axum::extract::State;
 use ops_api::search::{FoundHostPage, SEARCH_HOSTS_PATH};
 use ops_api::tokens::Permission::Read;
 use ops_config::host_entry;
-use ops_console::makers::Makers;
 use ops_console::ranking::push_text;
-use ops_console::terms::Term;
-use ops_status::cidr::Cidr;
-use replication_ledger::{Host, LedgerView, ReservationKey};
+use replication_ledger::{Host, LedgerView};
 use serde::Deserialize;
 use std::sync::Arc;
 use utoipa::{IntoParams, ToSchema};
@@ -80,9 +78,9 @@ fn search(api: &Api, query: &HostSearch) -> Result<FoundHostPage, ApiError> {
     let mut ranking = super::ranking(query.after.as_deref(), query.descending, query.limit)?;
     let is_wanted = |host: &&Arc<Host>| {
         vpn.is_none_or(|vpn| vpn == host.vpn)
-            && subnet.is_none_or(|subnet| is_in(host, subnet))
+            && subnet.is_none_or(|subnet| is_within(host, subnet))
             && query.kind.is_none_or(|kind| kind.has(host))
-            && terms.iter().all(|term| has(host, term, &makers))
+            && terms.iter().all(|term| has_term(host, term, &makers))
     };
     let (mut key, mut last) = (Vec::new(), None::<Arc<Host>>);
     loop {
@@ -107,55 +105,14 @@ fn search(api: &Api, query: &HostSearch) -> Result<FoundHostPage, ApiError> {
     Ok(FoundHostPage { items, next: super::cursor(page.next), total: page.total })
 }
 
-fn is_in(host: &Host, prefix: Cidr) -> bool {
-    match prefix {
-        Cidr::V4(prefix) => {
-            host.subnet.is_some_and(|own| own.len >= prefix.len && prefix.contains(own.address))
-                || host.addresses.iter().any(|address| prefix.contains(*address))
-        }
-        Cidr::V6(prefix) => host.leases6().chain(host.subnet6()).any(|own| prefix.covers(&own)),
-    }
-}
-
-fn octets_of(key: &ReservationKey) -> &[u8] {
-    match key {
-        ReservationKey::Hardware(hardware) => hardware.octets(),
-        ReservationKey::ClientIdentifier(octets)
-        | ReservationKey::CircuitId(octets)
-        | ReservationKey::RemoteId(octets)
-        | ReservationKey::SubscriberId(octets)
-        | ReservationKey::Duid(octets)
-        | ReservationKey::RelayId(octets) => octets,
-        ReservationKey::Matching(_) => &[],
-    }
-}
-
-fn has(host: &Host, term: &Term, makers: &Makers) -> bool {
-    let has_key = |key: &ReservationKey| match key {
-        ReservationKey::Hardware(hardware) => term.is_in_hardware(hardware.octets(), makers),
-        key => term.is_in_identifier(octets_of(key)),
-    };
-    let own = [&*host.name, host.host_name.as_deref().unwrap_or_default()];
-    own.into_iter().chain([&*host.boot.file, &*host.note]).any(|text| term.is_in_text(text))
-        || host.classes.iter().any(|class| term.is_in_text(class.as_bytes()))
-        || host.labels.iter().any(|label| term.is_in_text(label.as_bytes()))
-        || host.addresses.iter().any(|address| term.is_in_address(*address))
-        || host.leases6().any(|lease| term.is_in_text(lease.to_string().as_bytes()))
-        || host.leases6().any(|lease| term.overlaps(lease.address.into(), lease.len))
-        || host.keys.iter().any(has_key)
-}
-
 fn write_key(key: &mut Vec<u8>, order: HostOrder, host: &Host) {
     /// A longer note would make the cursor too long for a URL.
     const NOTE_LEN_MAX: usize = 100;
     key.clear();
     match order {
         HostOrder::Name => push_text(key, host.name.as_bytes()),
-        HostOrder::Key => key.extend(host.keys.first().map(octets_of).unwrap_or_default()),
-        HostOrder::Address => {
-            key.extend(host.addresses.first().map_or([0xff; 4], |a| a.octets()));
-            key.extend(host.leases6().next().map_or([0xff; 16], |it| it.address.octets()));
-        }
+        HostOrder::Key => key.extend(host.keys.first().map(key_octets).unwrap_or_default()),
+        HostOrder::Address => push_addresses(key, host),
         HostOrder::BootFile => push_text(key, host.boot.file.as_bytes()),
         HostOrder::Class => push_text(key, host.classes.first().map_or(&[], |it| it.as_bytes())),
         HostOrder::Note => {

@@ -1,15 +1,15 @@
 //! Decides which reservations a query selects.
 
 use super::query::ReservationQuery;
-use super::{key_octets, title};
+use super::{expression, title};
 use crate::http::error::ApiError;
-use crate::http::handlers::hosts::{bad_request, list};
+use crate::http::handlers::hosts::{bad_request, list, matching};
 use crate::running_member::RunningMember;
 use ops_config::number_of_vpn;
 use ops_console::makers::Makers;
 use ops_console::terms::{TERMS_MAX, Term, terms};
 use ops_status::cidr::Cidr;
-use replication_ledger::{Host, LedgerView, Prefix, ReservationKey, VpnNumber};
+use replication_ledger::{Host, LedgerView, ReservationKey, VpnNumber};
 use std::sync::Arc;
 
 /// The parsed filters of a query.
@@ -58,31 +58,12 @@ impl<'a> Filter<'a> {
             && (name.is_empty() || title(host).starts_with(name.as_str()))
             && label.as_ref().is_none_or(|label| host.has_label(label))
             && kind.is_none_or(|kind| kind.has(host))
-            && self.subnet.is_none_or(|subnet| is_within(host, subnet))
+            && self.subnet.is_none_or(|subnet| matching::is_within(host, subnet))
             && self.terms.iter().all(|term| self.has_term(host, term))
     }
 
     fn has_term(&self, host: &Host, term: &Term) -> bool {
-        let hostname = host.host_name.as_deref().unwrap_or_default();
-        let groups = host.classes.iter().chain(&host.labels).map(|name| &**name);
-        let mut texts =
-            [&*host.name, hostname, &*host.boot.file, &*host.note].into_iter().chain(groups);
-        texts.any(|text| term.is_in_text(text))
-            || host.addresses.iter().any(|address| term.is_in_address(*address))
-            || host.leases6().any(|lease| {
-                term.overlaps(lease.address.into(), lease.len) || term.is_in_text(lease.to_string())
-            })
-            || host.keys.iter().any(|key| match key {
-                ReservationKey::Hardware(_) => term.is_in_hardware(key_octets(key), &self.makers),
-                ReservationKey::Matching(expression) => term.is_in_text(&**expression),
-                _ => term.is_in_identifier(key_octets(key)),
-            })
+        matching::has_term(host, term, &self.makers)
+            || host.keys.iter().filter_map(expression).any(|text| term.is_in_text(text))
     }
-}
-
-fn is_within(host: &Host, outer: Cidr) -> bool {
-    let addresses = host.addresses.iter().map(|&address| Prefix { address, len: 32 });
-    let ipv4 = addresses.chain(host.subnet).map(Cidr::V4);
-    let mut all = ipv4.chain(host.leases6().chain(host.subnet6()).map(Cidr::V6));
-    all.any(|own| own.length() >= outer.length() && outer.contains(own.address()))
 }

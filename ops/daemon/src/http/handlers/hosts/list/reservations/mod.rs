@@ -147,11 +147,7 @@ fn title(host: &Host) -> &str {
     if host.name.is_empty() { host.host_name.as_deref().unwrap_or_default() } else { &host.name }
 }
 
-fn key_octets(key: &ReservationKey) -> &[u8] {
-    use ReservationKey::*;
-    match key {
-        Hardware(hardware) => hardware.octets(),
-        ClientIdentifier(octets) | Duid(octets) | Matching(octets) => octets,
-        CircuitId(octets) | RemoteId(octets) | SubscriberId(octets) | RelayId(octets) => octets,
-    }
+fn expression(key: &ReservationKey) -> Option<&[u8]> {
+    let ReservationKey::Matching(text) = key else { return None };
+    Some(text)
 }

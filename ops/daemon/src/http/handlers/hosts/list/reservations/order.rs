@@ -1,7 +1,8 @@
 //! The sort keys of reservations. The key of a page's last row is the cursor.
 
 use super::query::Source;
-use super::{key_octets, title};
+use super::{expression, title};
+use crate::http::handlers::hosts::matching::{key_octets, push_addresses};
 use ops_console::ranking::push_text;
 use replication_ledger::Host;
 use serde::Deserialize;
@@ -52,7 +53,10 @@ pub(super) fn name_in_cursor(cursor: &[u8]) -> Option<&str> {
 
 fn push_value(key: &mut Vec<u8>, order: Order, source: Source, host: &Host) {
     let text = match order {
-        Order::Key => return key.extend(host.keys.iter().take(1).flat_map(key_octets)),
+        Order::Key => {
+            let first = host.keys.iter().take(1);
+            return key.extend(first.flat_map(|own| expression(own).unwrap_or(key_octets(own))));
+        }
         Order::Address => return push_addresses(key, host),
         Order::Source => {
             key.push(u8::from(source == Source::File));
@@ -64,10 +68,4 @@ fn push_value(key: &mut Vec<u8>, order: Order, source: Source, host: &Host) {
         Order::Note => &host.note,
     };
     push_text(key, text.as_bytes());
-}
-
-/// Reservations without an address come last.
-fn push_addresses(key: &mut Vec<u8>, host: &Host) {
-    key.extend(host.addresses.first().map_or([0xff; 4], |address| address.octets()));
-    key.extend(host.leases6().next().map_or([0xff; 16], |lease| lease.address.octets()));
 }
