@@ -105,6 +105,15 @@ fn why_and_lease_show_find_a_client_by_whatever_names_it() -> Result<()> {
     shows(member, &format!("why {}", text("duid")), "2001:db8:100:", &mac)?;
     shows(member, &format!("lease show {}", text("mac")), "2001:db8:100:", &mac)?;
 
+    // Only the IPv4 lease has the host name, and only the reservation has the DUID.
+    let address = obtain(&Client::new(3), "laptop")?;
+    member.succeed(&["host", "add", "desk", "--mac", &other, "--duid", text("duid")])?;
+    for (name, ipv4) in [("laptop", &address), ("desk", &other)] {
+        for wanted in [ipv4, "2001:db8:100:"] {
+            shows(member, &format!("lease show {name}"), wanted, &mac)?;
+        }
+    }
+
     shows(member, "why scanner", "No message from this client", &mac)?;
     refused(&member.command(&words("lease show print"))?, &["no lease", "leasehold subscriber"])
 }

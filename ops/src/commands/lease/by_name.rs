@@ -9,6 +9,7 @@ use ops_api::leases6::{LEASES6_PATH, Lease6};
 use ops_api::reservations::{RESERVATIONS_PATH, ReservationPage};
 use ops_config::{HostEntry, value};
 use serde::de::DeserializeOwned;
+use std::collections::BTreeSet;
 
 /// Leases of both families.
 #[derive(Default)]
@@ -35,15 +36,35 @@ impl Leases {
 
 /// Returns the leases of the client that `text` names. `filter` has more query parameters.
 pub(super) fn find(api: &AdminClient, text: &str, filter: &str) -> Result<Leases> {
-    let is_mac = value::mac(text).is_ok();
-    let mut leases = if is_mac { Leases::default() } else { with_hostname(api, text, filter)? };
-    if leases.is_empty() {
-        let macs = match is_mac {
-            true => vec![text.to_owned()],
-            false => reservation(api, text).map(|host| host.mac).unwrap_or_default(),
-        };
-        macs.iter()
-            .try_for_each(|mac| leases.add(api, &format!("&mac={}{filter}", escape(mac))))?;
+    let mut others = Leases::default();
+    if value::mac(text).is_ok() {
+        others.add(api, &format!("&mac={}{filter}", escape(text)))?;
+        return Ok(others);
+    }
+    let mut leases = with_hostname(api, text, filter)?;
+    if !leases.ipv4.is_empty() && !leases.ipv6.is_empty() {
+        return Ok(leases);
+    }
+    // Many clients send their host name in only one address family.
+    let host = reservation(api, text);
+    let mut macs = BTreeSet::from_iter(host.iter().flat_map(|host| &host.mac));
+    macs.extend(leases.ipv4.iter().map(|lease| &lease.mac).filter(|mac| value::mac(mac).is_ok()));
+    macs.extend(leases.ipv6.iter().flat_map(|lease| &lease.assignment.mac));
+    for mac in macs {
+        others.add(api, &format!("&mac={}{filter}", escape(mac)))?;
+    }
+    for duid in host.iter().flat_map(HostEntry::ipv6).flat_map(|ipv6| &ipv6.duid) {
+        others.ipv6.extend(all(api, LEASES6_PATH, &format!("&duid={}{filter}", escape(duid)))?);
+    }
+    if leases.ipv4.is_empty() {
+        leases.ipv4 = others.ipv4;
+    }
+    if leases.ipv6.is_empty() {
+        let mut seen = BTreeSet::new();
+        others.ipv6.retain(|Lease6 { assignment, .. }| {
+            seen.insert((assignment.vpn.clone(), assignment.prefix.clone()))
+        });
+        leases.ipv6 = others.ipv6;
     }
     Ok(leases)
 }
