@@ -61,6 +61,7 @@ fn a_subnet_without_a_pool_is_pointed_out_and_why_lists_its_clients() -> Result<
     shows(member, "why 127.0.1.5", &second, &first)?;
     shows(member, "why 2001:db8:1::1", "DUID ", &first)?;
     shows(member, "why 127.0.1.1", "No message", &mac_of(&served))?;
+    shows(member, "why 127.0.1.1", "If it is a relay agent's address", "check the client")?;
     assert_eq!(member.succeed(&words("why --ip 127.0.1.4 --output json"))?, "[]\n");
 
     let range = "10.1.0.0/24 10.1.0.10-10.1.0.99";
@@ -114,6 +115,10 @@ fn why_and_lease_show_find_a_client_by_whatever_names_it() -> Result<()> {
         }
     }
 
+    for mistyped in ["10.16.0.300", "10.16.0", "2001:db8:::1", "00:16:3e:00:00:008"] {
+        refused(&member.command(&["why", mistyped])?, &["is not a valid IP or MAC address"])?;
+    }
+    assert_eq!(member.command(&["why", "--mac", &mac, "printer"])?.status.code(), Some(2));
     shows(member, "why scanner", "No message from this client", &mac)?;
     refused(&member.command(&words("lease show print"))?, &["no lease", "leasehold subscriber"])
 }

@@ -31,7 +31,7 @@ pub(crate) struct Arguments {
 
 pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
-    let search = arguments.client.search(&api, arguments.family);
+    let search = arguments.client.search(&api, arguments.family)?;
     let (needs_ipv4, needs_ipv6) = (search.needs_ipv4(), search.needs_ipv6());
     let family = arguments.family.choose(needs_ipv4, needs_ipv6)?;
     let query = search.query();
@@ -196,6 +196,16 @@ fn nothing_received<E: Explained>(
             out,
             "No {} from an unserved client has been recorded by {servers}.",
             E::MESSAGE
+        );
+    }
+    if let Search::Ip(ip) = search {
+        return writeln!(
+            out,
+            "No {} that concerns {ip} has been recorded by {}. If it is a relay agent's address, no \
+             client behind it is known to be unserved. To diagnose a client that has no address, \
+             specify its MAC address.",
+            E::MESSAGE,
+            since.join(" and ")
         );
     }
     writeln!(

@@ -5,8 +5,9 @@ use crate::commands::family::FamilyArgument;
 use crate::commands::lease::by_name;
 use crate::commands::lease::leased::first_address;
 use crate::commands::pages::Page;
-use clap::Args;
+use anyhow::{Result, ensure};
 use clap::builder::NonEmptyStringValueParser;
+use clap::{ArgGroup, Args};
 use ops_api::why::WHY_PATH;
 use ops_api::why6::WHY6_PATH;
 use ops_config::value;
@@ -63,18 +64,23 @@ pub(super) enum Search {
 impl ClientArguments {
     /// Returns the search for the arguments. For a positional one, this is the first reading that
     /// finds a client.
-    pub(super) fn search(&self, api: &AdminClient, family: FamilyArgument) -> Search {
-        let Some(text) = &self.text else { return self.flag().unwrap_or(Search::Unserved) };
+    pub(super) fn search(&self, api: &AdminClient, family: FamilyArgument) -> Result<Search> {
+        let Some(text) = &self.text else { return Ok(self.flag().unwrap_or(Search::Unserved)) };
         let is_allowed =
             |search: &Search| family.choose(search.needs_ipv4(), search.needs_ipv6()).is_ok();
         let readings = readings(text);
         if let [only] = &readings[..] {
-            return only.clone();
+            return Ok(only.clone());
         }
         let named = std::iter::once_with(|| named(api, text)).flatten();
         let mut candidates = readings.iter().cloned().chain(named).filter(is_allowed).peekable();
         let first = candidates.peek().cloned().unwrap_or_else(|| Search::RemoteId(text.clone()));
-        candidates.find(|search| search.finds_any(api, family)).unwrap_or(first)
+        let found = candidates.find(|search| search.finds_any(api, family));
+        ensure!(
+            found.is_some() || !is_mistyped_address(text),
+            "`{text}` is not a valid IP or MAC address, and no client has it as an identifier"
+        );
+        Ok(found.unwrap_or(first))
     }
 
     fn flag(&self) -> Option<Search> {
@@ -89,6 +95,15 @@ impl ClientArguments {
         ];
         flags.into_iter().flatten().next()
     }
+}
+
+/// True if a text that does not parse as an IP address looks like a mistyped IP or MAC address.
+fn is_mistyped_address(text: &str) -> bool {
+    let is_list_of = |separator, radix| {
+        text.contains(separator) && text.chars().all(|c| c == separator || c.is_digit(radix))
+    };
+    is_list_of('.', 10) && value::mac(text).is_err()
+        || is_list_of(':', 16) && value::hex(text).is_err()
 }
 
 /// Returns the identifiers that a text may be, the most likely first.
