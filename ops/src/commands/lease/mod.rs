@@ -4,6 +4,7 @@ pub(crate) mod by_name;
 mod exec;
 pub(crate) mod file;
 mod history;
+pub(crate) mod identifiers;
 pub(crate) mod leased;
 mod moment;
 mod reconfigure;
@@ -20,6 +21,7 @@ use crate::client::{AdminClient, AdminTarget};
 use crate::terminal::output::{Output, Row};
 use anyhow::Result;
 use clap::{Args, Subcommand};
+use identifiers::Identifiers;
 use leased::Leased;
 use ops_api::conflicts::{CONFLICTS_PATH, Conflict, Conflicts};
 use ops_api::leases::{LEASES_PATH, Lease};
@@ -58,24 +60,8 @@ pub(crate) struct ListArguments {
     /// Filter by address; also matches the delegated prefix that contains the address
     #[arg(long)]
     ip: Option<Leased>,
-    /// Filter by MAC address
-    #[arg(long)]
-    mac: Option<String>,
-    /// Filter by client identifier
-    #[arg(long, value_name = "HEX")]
-    client_id: Option<String>,
-    /// Filter by DUID
-    #[arg(long, value_name = "HEX")]
-    duid: Option<String>,
-    /// Filter by circuit ID (DHCPv4) or interface ID (DHCPv6)
-    #[arg(long, value_name = "TEXT|0xHEX")]
-    circuit_id: Option<String>,
-    /// Filter by remote ID
-    #[arg(long, value_name = "TEXT|0xHEX")]
-    remote_id: Option<String>,
-    /// Filter by subscriber ID
-    #[arg(long, value_name = "TEXT|0xHEX")]
-    subscriber_id: Option<String>,
+    #[command(flatten)]
+    client: Identifiers,
     /// Filter by relay ID
     #[arg(long, value_name = "TEXT|0xHEX")]
     relay_id: Option<String>,
@@ -133,22 +119,23 @@ fn list(arguments: &ListArguments) -> Result<()> {
     let ip = arguments.ip.map(|ip| ip.to_string());
     let common = pages::query(&[
         ("ip", &ip),
-        ("mac", &arguments.mac),
-        ("client_id", &arguments.client_id),
-        ("duid", &arguments.duid),
-        ("circuit_id", &arguments.circuit_id),
-        ("remote_id", &arguments.remote_id),
-        ("subscriber_id", &arguments.subscriber_id),
+        ("mac", &arguments.client.mac),
+        ("client_id", &arguments.client.client_id),
+        ("duid", &arguments.client.duid),
+        ("circuit_id", &arguments.client.circuit_id),
+        ("remote_id", &arguments.client.remote_id),
+        ("subscriber_id", &arguments.client.subscriber_id),
         ("relay_id", &arguments.relay_id),
         ("hostname", &arguments.hostname),
         ("state", &arguments.state),
     ]);
     let [place, place6] = subnet_filter::queries(&api, &arguments.subnet, &arguments.vpn)?;
-    let needs_ipv4 = arguments.client_id.is_some()
+    let needs_ipv4 = arguments.client.client_id.is_some()
         || arguments.ip.is_some_and(Leased::is_ipv4)
         || place6.is_none();
-    let needs_ipv6 =
-        arguments.duid.is_some() || arguments.ip.is_some_and(Leased::is_ipv6) || place.is_none();
+    let needs_ipv6 = arguments.client.duid.is_some()
+        || arguments.ip.is_some_and(Leased::is_ipv6)
+        || place.is_none();
     let [query, query6] = [place, place6].map(|place| place.unwrap_or_default() + &common);
     let form = lease_form(&api, arguments.output.output)?;
     let ipv6 = Ipv6Items { api: &api, noun: "IPv6 lease", path: LEASES6_PATH, query: &query6 };

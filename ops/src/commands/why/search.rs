@@ -3,6 +3,7 @@
 use crate::client::{AdminClient, escape};
 use crate::commands::family::FamilyArgument;
 use crate::commands::lease::by_name;
+use crate::commands::lease::identifiers::Identifiers;
 use crate::commands::lease::leased::first_address;
 use crate::commands::pages::Page;
 use anyhow::{Result, ensure};
@@ -15,32 +16,19 @@ use serde::de::IgnoredAny;
 use std::net::IpAddr;
 
 const MAC_LEN: usize = 6;
+/// The arguments that exclude each other.
+const SELECTORS: [&str; 8] =
+    ["text", "mac", "client_id", "duid", "circuit_id", "remote_id", "subscriber_id", "ip"];
 
 #[derive(Debug, Args)]
-#[group(multiple = false)]
+#[command(group = ArgGroup::new("search").args(SELECTORS))]
 pub(super) struct ClientArguments {
     /// A MAC address, IP address, client identifier, DUID, relay agent option value, host name or
     /// reservation name. Without a client, the command lists the unserved clients
     #[arg(value_name = "CLIENT", value_parser = NonEmptyStringValueParser::new())]
     text: Option<String>,
-    /// Diagnose the client with this MAC address (all common formats are accepted)
-    #[arg(long)]
-    mac: Option<String>,
-    /// Diagnose the client with this client identifier
-    #[arg(long, value_name = "HEX")]
-    client_id: Option<String>,
-    /// Diagnose the DHCPv6 client with this DUID
-    #[arg(long, value_name = "HEX")]
-    duid: Option<String>,
-    /// Diagnose the clients with this circuit ID (DHCPv4) or interface ID (DHCPv6)
-    #[arg(long, value_name = "TEXT|0xHEX")]
-    circuit_id: Option<String>,
-    /// Diagnose the clients with this remote ID, for example all clients behind one modem
-    #[arg(long, value_name = "TEXT|0xHEX")]
-    remote_id: Option<String>,
-    /// Diagnose the clients with this subscriber ID
-    #[arg(long, value_name = "TEXT|0xHEX")]
-    subscriber_id: Option<String>,
+    #[command(flatten)]
+    client: Identifiers,
     /// Diagnose the client that has leased or requested this address (or a prefix that contains
     /// it). If you specify a relay agent's address, the command lists its malformed messages, and
     /// the table also shows the unserved clients behind it
@@ -85,12 +73,12 @@ impl ClientArguments {
 
     fn flag(&self) -> Option<Search> {
         let flags = [
-            self.mac.clone().map(Search::Mac),
-            self.client_id.clone().map(Search::ClientId),
-            self.duid.clone().map(Search::Duid),
-            self.circuit_id.clone().map(Search::CircuitId),
-            self.remote_id.clone().map(Search::RemoteId),
-            self.subscriber_id.clone().map(Search::SubscriberId),
+            self.client.mac.clone().map(Search::Mac),
+            self.client.client_id.clone().map(Search::ClientId),
+            self.client.duid.clone().map(Search::Duid),
+            self.client.circuit_id.clone().map(Search::CircuitId),
+            self.client.remote_id.clone().map(Search::RemoteId),
+            self.client.subscriber_id.clone().map(Search::SubscriberId),
             self.ip.map(Search::Ip),
         ];
         flags.into_iter().flatten().next()
