@@ -124,6 +124,17 @@ fn why_and_lease_show_find_a_client_by_whatever_names_it() -> Result<()> {
 }
 
 #[test]
+fn a_reservation_of_the_default_gateway_is_pointed_out() -> Result<()> {
+    let cluster = Cluster::start(1, false)?;
+    for (host, has_warning) in [(1, true), (2, false)] {
+        let add = format!("host add h{host} --mac 02:00:00:00:00:0{host} --address 10.16.0.{host}");
+        let text = output_of(&cluster.members[0], &add)?;
+        assert_eq!(text.contains("is a router of 10.16.0.0/12"), has_warning, "{text}");
+    }
+    Ok(())
+}
+
+#[test]
 fn config_check_recognizes_member_files_and_agrees_with_serve() -> Result<()> {
     let mut cluster = listed(Cluster::unformed(2, true)?)?;
     let network = cluster.folder().join("first.toml").display().to_string();

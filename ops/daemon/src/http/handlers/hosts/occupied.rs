@@ -12,7 +12,7 @@ use replication_ledger::{
     Binding, BindingState, Host, HostChange, KeyRange, LedgerView, Octets, Prefix6, Reserved,
     Timestamp,
 };
-use server_rules::{NetworkIndex, host_of_lease};
+use server_rules::{NetworkIndex, host_of_lease, routers};
 use std::fmt::Display;
 
 /// Returns the addresses that the hosts of these committed changes must wait for.
@@ -46,15 +46,22 @@ pub(super) fn addresses(api: &Api, changes: &[HostChange]) -> Vec<OccupiedAddres
     })
 }
 
-/// Returns a warning for each reserved network or broadcast address.
+/// Returns a warning for each reserved network, broadcast or router address.
 pub(super) fn unassignable(api: &Api, changes: &[HostChange]) -> Vec<String> {
     let hosts = changes.iter().filter_map(|change| change.host.as_deref());
     let reserved = hosts.flat_map(|host| host.vpn_addresses().map(move |address| (host, address)));
     let warnings = reserved.filter_map(|(host, address)| {
-        let prefix = api
-            .backend
-            .read(|view| view.globals().settings.subnet_of(address).map(|it| it.prefix))?;
-        let warning = ops_config::unassignable_reservation(prefix, address.ip)?;
+        let warning = api.backend.read(|view| {
+            let settings = &view.globals().settings;
+            let subnet = settings.subnet_of(address)?;
+            let mut routers = routers(&subnet.options).chain(routers(&settings.options));
+            let (ip, prefix) = (address.ip, subnet.prefix);
+            ops_config::unassignable_reservation(prefix, ip).or_else(|| {
+                routers.any(|router| router == ip).then(|| {
+                    format!("{ip} is a router of {prefix}; reserve it only for that router")
+                })
+            })
+        })?;
         Some(format!("{}: {warning}", host.name))
     });
     warnings.collect()
