@@ -106,6 +106,10 @@ fn the_addresses_of_a_lost_server_are_given_out_after_resume() -> Result<()> {
     cluster.members[1].kill()?;
     let (at, relay) = (&cluster.members[0], cluster.relay(1, 0)?);
     let command = only_wait(at, "lost_server")?;
+    for words in [&["wait", "list"][..], &["wait", "list", "--family", "all"]] {
+        let table = at.succeed(words)?;
+        assert_eq!(table.matches("lost_server").count(), 1, "{table}");
+    }
     let before = String::from_utf8(at.command(&["status"])?.stdout)?;
     ensure!(before.contains("temporarily unavailable") && !before.contains(&command), "{before}");
     (1..=2).try_for_each(|number| Client::new(number).obtain(&relay).map(drop))?;

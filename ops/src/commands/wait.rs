@@ -4,10 +4,12 @@ use super::cluster::backup::date;
 use super::family::{FamilyArgument, Ipv6Items};
 use super::pages;
 use crate::client::{AdminClient, AdminTarget};
-use crate::terminal::output::{Output, Row};
+use crate::terminal::output::{Listing, Output, OutputFormat, Row};
 use anyhow::Result;
 use clap::{Args, Subcommand};
 use ops_api::waits::{WAITS_PATH, WAITS6_PATH, Wait};
+use std::cell::RefCell;
+use std::collections::BTreeSet;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
@@ -29,10 +31,22 @@ pub(crate) struct ListArguments {
 pub(crate) fn run(Command::List(arguments): Command) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
     let ipv6 = Ipv6Items { api: &api, noun: "IPv6 entry", path: WAITS6_PATH, query: "" };
-    arguments.family.select(arguments.output.output, false, false, &ipv6)?.list(
-        |out| pages::for_each::<Wait>(&api, WAITS_PATH, "", |page| out.page(&page.items)),
-        |out| pages::for_each::<Wait>(&api, WAITS6_PATH, "", |page| out.page(&page.items)),
-    )
+    let format = arguments.output.output;
+    // The wait for a server concerns both families, and needs only one row in a table.
+    let shown = RefCell::new(BTreeSet::new());
+    let is_new = |wait: &Wait| {
+        let server = wait.member.filter(|_| wait.ip.is_none() && wait.prefix.is_none());
+        format != OutputFormat::Table
+            || server.is_none_or(|id| shown.borrow_mut().insert((wait.kind.to_string(), id)))
+    };
+    let list = |path, out: &mut Listing<_>| {
+        pages::for_each::<Wait>(&api, path, "", |mut page| {
+            page.items.retain(is_new);
+            out.page(&page.items)
+        })
+    };
+    let selection = arguments.family.select(format, false, false, &ipv6)?;
+    selection.list(|out| list(WAITS_PATH, out), |out| list(WAITS6_PATH, out))
 }
 
 /// Returns a wait as a sentence, with its end and its command.
