@@ -39,7 +39,13 @@ fn empty_members_form_one_cluster_and_a_wiped_founder_joins_it_again() -> Result
 
     cluster.members[1].succeed(&["cluster", "remove", "m3", "--yes"])?;
     wipe(&mut cluster.members[2])?;
-    waits_because(&cluster.members[2], &["m3 was removed"])
+    waits_because(&cluster.members[2], &["m3 was removed"])?;
+    let status = String::from_utf8(cluster.members[2].command(&["status"])?.stdout)?;
+    ensure!(
+        status.contains("removal was intended") && !status.contains("automatically"),
+        "{status}"
+    );
+    Ok(())
 }
 
 #[test]

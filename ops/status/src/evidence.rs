@@ -11,6 +11,9 @@ use ops_api::waits::WaitKind;
 use replication_ledger::{Globals, KerberosFault};
 use std::collections::BTreeMap;
 
+/// Part of [`Evidence::bootstrap`] for a removed member. The playbook matches this text too.
+pub const WAS_REMOVED: &str = "was removed from the cluster";
+
 /// The state of the service, as one member sees it.
 #[derive(Debug, Default)]
 pub struct Evidence {

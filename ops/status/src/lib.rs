@@ -26,7 +26,7 @@ mod stop;
 pub mod trend;
 mod verdict;
 
-pub use evidence::{Evidence, LedgerFacts};
+pub use evidence::{Evidence, LedgerFacts, WAS_REMOVED};
 
 use ops_api::redundancy::Redundancy;
 use ops_api::verdict::{ProblemKind, Verdict};

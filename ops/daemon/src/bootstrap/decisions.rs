@@ -3,6 +3,7 @@
 use super::protocol::Answer;
 use ops_api::cluster::{Cluster, MemberMode};
 use ops_config::{BootstrapConfig, ListedMember};
+use ops_status::WAS_REMOVED;
 
 /// The next step of an empty member.
 #[derive(Debug, PartialEq, Eq)]
@@ -81,8 +82,8 @@ pub(super) fn admits(
         }
         Some(_) => Ok(true),
         None if is_barred => Err(format!(
-            "{name} was removed from the cluster. To add it again, use `leasehold cluster token` \
-             and `cluster join`"
+            "{name} {WAS_REMOVED}. To add it again, use `leasehold cluster token` and \
+             `cluster join`"
         )),
         None if !has_quorum => Err("there is no quorum".to_owned()),
         None => Ok(false),

@@ -1,7 +1,7 @@
 //! The problems of members: their modes, their contact, their clocks and their certificates.
 
 use super::problem;
-use crate::evidence::Evidence;
+use crate::evidence::{Evidence, WAS_REMOVED};
 use ops_api::certificates::Certificate;
 use ops_api::cluster::{Member, MemberMode, MemberRole};
 use ops_api::verdict::Severity::{Critical, Notice, Warning};
@@ -64,14 +64,20 @@ const SILENT: [(&str, &str, &str); 8] = [
 pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
     let cluster = &evidence.cluster;
     if let Some(reason) = evidence.bootstrap.as_ref().filter(|_| cluster.config_revision == 0) {
+        let advice = if reason.contains(WAS_REMOVED) {
+            "If the removal was intended, stop and disable this member's service. Otherwise, run \
+             `leasehold cluster token` on a server, and `leasehold cluster join` here."
+        } else {
+            "Fix the problem that is blocking the bootstrap. All members listed in `[bootstrap]` \
+             must be running with the same member list and secret. The bootstrap will then \
+             continue automatically."
+        };
         return vec![problem(
             ProblemKind::NoCluster,
             Critical,
             "This member is waiting to bootstrap".to_owned(),
             format!("The member is not serving clients: {reason}."),
-            "Fix the problem that is blocking the bootstrap. All members listed in `[bootstrap]` \
-             must be running with the same member list and secret. The bootstrap will then \
-             continue automatically.",
+            advice,
         )];
     }
     if cluster.cluster.is_none() {
