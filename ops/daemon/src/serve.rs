@@ -249,7 +249,8 @@ pub async fn serve(
         () = failed_until_restart(&running, started) => Ended::Again,
         () = has_room_again(&running, &config.data_dir, started) => Ended::Again,
     };
-    tracing::info!(target: targets::SERVE, event = events::STOPPING, %member);
+    let restart = ended == Ended::Again;
+    tracing::info!(target: targets::SERVE, event = events::STOPPING, %member, restart);
     // A late announcement of the start would hide the stop.
     announcer.abort();
     forming.iter().for_each(JoinHandle::abort);

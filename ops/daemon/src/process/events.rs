@@ -102,8 +102,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         STOPPING,
-        "Received a shutdown signal. If this member is the leader, it transfers leadership before \
-         stopping.",
+        "The member is stopping. If it is the leader, it transfers leadership first. `restart` is \
+         false after a shutdown signal, and true if the member is restarting itself.",
     ),
     (
         STOPPED,
