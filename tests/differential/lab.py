@@ -52,7 +52,7 @@ def ip(commands: str, *wrapper: str) -> None:
 
 
 class Machine:
-    def __init__(self, wire):
+    def __init__(self, wire, address=SERVER):
         # It ends when its input does, so nothing outlives the test.
         self.holder = subprocess.Popen(["unshare", "--net", "cat"], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         os.write(self.holder.stdin.fileno(), b"\n")
@@ -62,7 +62,7 @@ class Machine:
             link set {wire} up"""
         inside = f"""link set lo up
             link set eth0 up
-            address add {SERVER}/24 dev eth0
+            address add {address}/24 dev eth0
             neighbour add {GATEWAY} lladdr {GATEWAY_MAC} dev eth0
             route add default via {GATEWAY}"""
         ip(outside)
@@ -120,11 +120,13 @@ class Machine:
         replies = iter(self.exchange(chosen, wait))
         return [offer and next(replies) for offer in offers]
 
-    def leasehold(self, folder, *arguments):
+    def leasehold(self, folder, *arguments, stdin=None):
         """Runs a command of Leasehold, and returns its output."""
         environment = os.environ | {"LEASEHOLD_DATA": str(folder / "data")}
         command = [*self.inside, LEASEHOLD, *arguments]
-        done = subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, check=False)
+        done = subprocess.run(
+            command, cwd=folder, env=environment, input=stdin, capture_output=True, text=True, check=False
+        )
         if done.returncode:
             raise Failure(f"`leasehold {' '.join(arguments)}` fails:\n{done.stdout}{done.stderr}")
         return done.stdout
