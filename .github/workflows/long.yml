@@ -33,6 +33,7 @@ jobs:
           - upgrade-0.3.0
           - imports
           - imports6
+          - differential4
           - differential6
           - boot
           - packages

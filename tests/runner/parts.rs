@@ -208,6 +208,12 @@ pub(crate) const PARTS: &[Part] = &[
         ..SYSTEM
     },
     Part {
+        name: "differential4",
+        about: "DHCPv4 conversations with a pair, compared with Kea and dhcpd",
+        steps: &[Script("differential4", "python3 -B tests/differential/dhcpv4.py")],
+        ..SYSTEM
+    },
+    Part {
         name: "differential6",
         about: "DHCPv6 exchanges that both Kea and dhcpd serve",
         steps: &[Script("differential6", "python3 -B tests/differential/dhcpv6.py")],
@@ -435,6 +441,17 @@ pub(crate) const PARTS: &[Part] = &[
             "imports6",
             "python3 -B tests/differential/run.py --servers dhcpd6 kea6 \
              --count ${IMPORT_COUNT:-500} --seed ${IMPORT_SEED:-1}",
+        )],
+        profile: "dev",
+        ..LONG_AS_ROOT
+    },
+    Part {
+        name: "differential4",
+        about: "1,000 generated DHCPv4 conversations (DHCPV4_COUNT, DHCPV4_SEED)",
+        steps: &[Script(
+            "differential4",
+            "python3 -B tests/differential/dhcpv4.py \
+             --count ${DHCPV4_COUNT:-1000} --seed ${DHCPV4_SEED:-1}",
         )],
         profile: "dev",
         ..LONG_AS_ROOT
