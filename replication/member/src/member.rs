@@ -91,6 +91,8 @@ pub struct Member {
     since: BootTime,
     /// When it last left a phase in which clients are served.
     served_until: Option<BootTime>,
+    /// It was paused, and has not begun to serve since. `served_until` then looks too recent.
+    was_paused: bool,
     number: u64,
     session: Session,
     /// The session number is durable, and own commands may be sent in this session.
@@ -169,6 +171,7 @@ impl Member {
             phase: Phase::NoCluster,
             since: boot,
             served_until: None,
+            was_paused: false,
             number: 1,
             session: start.session,
             has_session: false,
@@ -270,6 +273,7 @@ impl Member {
         let passed = facts.wall.millis_since(self.authority.wall_read());
         if self.authority.read_clocks(facts.boot, facts.wall) {
             actions.push(Action::Log(LogEvent::Paused(passed)));
+            self.was_paused = true;
             self.lookout.paused(facts.boot);
             self.peers.forget();
             self.quorum.paused(facts.boot);
@@ -506,7 +510,7 @@ impl Member {
                 .knowledge
                 .clock(globals, self.clock.lease(self.started_at, globals.log_time)),
             tracker: self.knowledge.clone(),
-            is_interrupted: self.authority.is_interrupted(),
+            is_interrupted: self.authority.is_interrupted() || self.was_paused,
             has_journal: merged_sequence(globals, self.me) < facts.disk.journal_last,
             version: globals.version,
         }

@@ -47,7 +47,7 @@ pub struct Standing {
     pub published: (BootTime, Timestamp),
     pub(crate) cluster_clock: ClusterClock,
     pub(crate) tracker: KnowledgeTracker,
-    /// It has had no contact since it started or was paused.
+    /// It has had no contact since it started, or has not served since it was paused.
     pub(crate) is_interrupted: bool,
     /// Its journal has records that are not merged.
     pub(crate) has_journal: bool,

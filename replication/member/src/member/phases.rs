@@ -244,6 +244,9 @@ impl Member {
         if matches!(before, Phase::Serving | Phase::Isolated) {
             self.served_until = Some(now);
         }
+        if matches!(next, Phase::Serving | Phase::Isolated) {
+            self.was_paused = false;
+        }
         if before == Phase::Isolated {
             self.closed_turn = facts.turn;
             actions.push(Action::CloseJournal);
