@@ -320,11 +320,21 @@ impl LedgerView for Table {
         &'a self,
         remote_id: &'a [u8],
     ) -> impl Iterator<Item = &'a Binding> + 'a {
-        let index = self.relay_indexes.index(IndexKey::RemoteId, remote_id);
+        self.committed_with_sub_option(IndexKey::RemoteId as u8, remote_id)
+    }
+
+    fn committed_with_sub_option<'a>(
+        &'a self,
+        code: u8,
+        value: &'a [u8],
+    ) -> impl Iterator<Item = &'a Binding> + 'a {
+        let keys = [IndexKey::CircuitId, IndexKey::RemoteId, IndexKey::SubscriberId];
+        let key = keys.into_iter().find(|key| *key as u8 == code);
+        let index = key.and_then(|key| self.relay_indexes.index(key, value));
         let slots = index.into_iter().flat_map(|(index, hash)| index.find(hash));
         slots
             .map(|slot| &self.slot(slot).binding)
-            .filter(move |b| IndexKey::RemoteId.value_of(b) == Some(remote_id))
+            .filter(move |binding| binding.relay_sub_option(code) == Some(value))
     }
 
     fn bindings_of_duid<'a>(&'a self, duid: &'a [u8]) -> impl Iterator<Item = &'a Binding> + 'a {

@@ -789,7 +789,7 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
     Mutation {
         name: "FalseEndPublished",
         breaks: "AV-J3: a lease that a lost server renews is reported as ended",
-        file: "replication/ledger/src/apply/events.rs",
+        file: "replication/ledger/src/leases/reuse.rs",
         text: "has_served && server.lost.is_some()",
         by: "has_served && server.removed",
         noticed: Noticed::Test(&["--package", "replication-ledger", "a_lease_that_a_lost_server"]),

@@ -59,8 +59,9 @@ pub struct Conflict {
     /// there was none.
     pub standing: Option<CommittedBinding>,
     /// How the conflict arose: `merge` (found when leases from a partition or a former member were
-    /// replicated), `resume` (after `cluster resume`) or `shared_mac` (two running clients have one
-    /// MAC address on one subscriber line, and one has taken over the other's lease).
+    /// replicated), `resume` (after `cluster resume`), `shared_mac` (two running clients have one
+    /// MAC address on one subscriber line, and one has taken over the other's lease) or `replaced`
+    /// (a device that seemed to have left its port or subscriber line is still using the address).
     #[serde(default)]
     pub cause: ConflictCause,
     /// True until the duplicate lease expires, or the lease in the database ends or is released by
@@ -79,13 +80,18 @@ open_enum! {
         Resume = "resume",
         /// A lease was transferred between two running clients.
         SharedMac = "shared_mac",
+        /// A device that seemed to have left its port or subscriber line is still running.
+        Replaced = "replaced",
     }
 }
 
 impl ConflictCause {
     /// Returns the cause of a conflict of the ledger.
     pub fn of(conflict: &replication_ledger::Conflict) -> ConflictCause {
+        let holder = conflict.committed.as_ref();
+        let is_other_device = holder.is_some_and(|holder| holder.hardware != conflict.hardware);
         match (conflict.is_of_transfer, conflict.sequence) {
+            (true, _) if is_other_device => ConflictCause::Replaced,
             (true, _) => ConflictCause::SharedMac,
             (false, 0) => ConflictCause::Resume,
             (false, _) => ConflictCause::Merge,

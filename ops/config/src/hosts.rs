@@ -4,7 +4,7 @@ use super::host_entry::{HostBoot, HostEntry};
 use super::network::boot::{self, BootKeys};
 use super::network::definitions::Definitions;
 use super::network::{options, vpns};
-use super::{hosts6, labels, stored_text, value};
+use super::{hosts6, labels, named_key, stored_text, value};
 use ops_config_file::{Problems, Section, parse};
 use replication_ledger::{Boot, Globals, Host, Octets, ReservationKey, Settings, VpnAddress};
 use serde_json::{Map, Value};
@@ -15,6 +15,10 @@ use std::sync::{Arc, OnceLock};
 const KEYS_LEN_MAX: usize = 64;
 /// The most octets of a name.
 const NAME_LEN_MAX: usize = 128;
+
+pub(crate) const TRANSFER_NEEDS_LINE: &str = "only a reservation for a port or subscriber line can \
+    pass to a new device; identify it by circuit-id, remote-id, subscriber-id, relay-id or key, or \
+    turn off `transfer`";
 
 /// Parses a host. Without a name, its first key is the name.
 ///
@@ -86,10 +90,13 @@ fn read_host(
     if keys.is_empty() || keys.len() > KEYS_LEN_MAX {
         return Err(format!(
             "the host has {} identifiers, but must have 1 to {KEYS_LEN_MAX}; the identifier \
-             types are mac, client-id, circuit-id, remote-id, subscriber-id, relay-id and \
+             types are mac, client-id, circuit-id, remote-id, subscriber-id, relay-id, key and \
              ipv6.duid",
             keys.len()
         ));
+    }
+    if entry.transfer && !keys.iter().any(ReservationKey::names_line) {
+        return Err(format!("transfer: {TRANSFER_NEEDS_LINE}"));
     }
     if name.len() > NAME_LEN_MAX || name.chars().any(|c| c.is_control() || c == '/') {
         return Err(format!(
@@ -203,6 +210,7 @@ fn read_host(
         lease_seconds: lease_seconds.map_err(|reason| format!("lease: {reason}"))?,
         classes: entry.classes.iter().map(|class| class.as_str().into()).collect(),
         is_blocked: entry.blocked,
+        allows_transfer: entry.transfer,
         note: entry.note.as_deref().unwrap_or_default().into(),
         labels: entry.labels.iter().map(|label| label.as_str().into()).collect(),
         ..Host::new(&name, keys)
@@ -232,7 +240,7 @@ pub fn limit_to_own_subnet(host: &mut Host, settings: &Settings) {
 /// The problem of one of them.
 pub fn host_keys(entry: &HostEntry) -> Result<Vec<ReservationKey>, String> {
     type Read = fn(&str) -> Result<ReservationKey, String>;
-    let kinds: [(&str, &[String], Read); 7] = [
+    let kinds: [(&str, &[String], Read); 8] = [
         ("mac", &entry.mac, |text| value::mac(text).map(ReservationKey::Hardware)),
         ("client-id", &entry.client_id, |text| {
             value::hex(text).map(ReservationKey::ClientIdentifier)
@@ -247,6 +255,7 @@ pub fn host_keys(entry: &HostEntry) -> Result<Vec<ReservationKey>, String> {
             value::identifier(text).map(ReservationKey::SubscriberId)
         }),
         ("relay-id", &entry.relay_id, |text| value::identifier(text).map(ReservationKey::RelayId)),
+        ("key", &entry.key, named_key::parse),
         ("duid", entry.ipv6().map_or(&[], |part| &part.duid), |text| {
             value::duid(text).map(ReservationKey::Duid)
         }),
@@ -333,6 +342,7 @@ pub fn host_entry(host: &Host, globals: &Globals) -> HostEntry {
         options: serde_json::from_str(&host.options_source).unwrap_or_default(),
         classes: host.classes.iter().map(|class| class.to_string()).collect(),
         blocked: host.is_blocked,
+        transfer: host.allows_transfer,
         note: Some(host.note.to_string()).filter(|note| !note.is_empty()),
         labels: host.labels.iter().map(|label| label.to_string()).collect(),
         version: Some(host_version(globals.epoch, host.changed_index)),
@@ -348,6 +358,7 @@ pub fn host_entry(host: &Host, globals: &Globals) -> HostEntry {
                 entry.subscriber_id.push(identifier_text(octets));
             }
             ReservationKey::RelayId(octets) => entry.relay_id.push(identifier_text(octets)),
+            ReservationKey::Named(key) => entry.key.push(named_key::text(key)),
             ReservationKey::Matching(_) | ReservationKey::Duid(_) => {}
         }
     }

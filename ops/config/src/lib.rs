@@ -21,6 +21,7 @@ pub mod limits;
 mod log_filter;
 mod member;
 mod member_overrides;
+mod named_key;
 mod network;
 mod oidc;
 mod old_names;

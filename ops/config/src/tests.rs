@@ -267,7 +267,7 @@ fn what_does_not_fit_together_is_refused_with_both_places() {
             "n.toml:6: subnet[0].reservation[1]: mac 00:00:00:00:00:01 already has a reservation in this subnet (subnet[0].reservation[0]); merge the two, or remove one",
             "n.toml:9: subnet[0].reservation[2]: the reservation has 0 client identifiers; \
              specify exactly one of mac, client-id, circuit-id, remote-id, subscriber-id, \
-             relay-id or match",
+             relay-id, key or match",
             "n.toml:11: subnet[0].reservation[3]: 10.0.1.5 is not inside 10.0.0.0/24; use \
          10.0.0.1-10.0.0.254",
         ],

@@ -2,8 +2,8 @@
 
 use ops_api::waits::{RESUME_COMMAND, Wait, WaitKind};
 use replication_ledger::{
-    Globals, HostKey, LedgerView, MemberId, Prefix6, ReservationKey, Role, Subnet, VpnAddress,
-    cluster_waits, ipv6_wait,
+    Globals, HostKey, LedgerView, MemberId, NamedKeyRef, Prefix6, ReservationKey, Role, Subnet,
+    VpnAddress, cluster_waits, ipv6_wait,
 };
 use replication_member::{Mode, Repair, SilentReason};
 use replication_raft::ClusterStatus;
@@ -132,11 +132,13 @@ fn explaining(
 fn host_keys<'f, F: Family>(
     facts: &'f ClientFacts<F>,
     identifier: fn(&'f [u8]) -> HostKey<'f>,
-) -> [Option<HostKey<'f>>; 5] {
+) -> [Option<HostKey<'f>>; 6] {
     let whole = |kind| facts.identifier(kind).filter(|it| it.is_whole).map(|it| it.octets);
     [
         whole(IdentifierKind::ClientId).map(identifier),
         Some(HostKey::Hardware(&facts.hardware)),
+        NamedKeyRef::switch_port(whole(IdentifierKind::RemoteId), whole(IdentifierKind::CircuitId))
+            .map(HostKey::Named),
         whole(IdentifierKind::CircuitId).map(HostKey::CircuitId),
         whole(IdentifierKind::RemoteId).map(HostKey::RemoteId),
         whole(IdentifierKind::SubscriberId).map(HostKey::SubscriberId),

@@ -100,9 +100,7 @@ fn skipped(lease: &LeaseRecord, run: &HostDryRun) -> Option<Skipped> {
     let address = VpnAddress { vpn: VpnNumber::GLOBAL, ip: lease.ip };
     let fits = |key: &ReservationKey| {
         key.names_client(&client, &hardware)
-            || key
-                .relay_sub_option()
-                .is_some_and(|(code, id)| relay_sub_option(&option_82, code) == Some(id))
+            || key.fits_line(|code| relay_sub_option(&option_82, code))
     };
     verdict(run.reserved(address).map(|it| it.keys()), fits, run.settings().in_pool(address))
 }
@@ -113,9 +111,7 @@ fn skipped6(lease: &LeaseRecord6, run: &HostDryRun) -> Option<Skipped> {
     let fits = |key: &ReservationKey| match key {
         ReservationKey::Hardware(mac) => *mac == values.hardware,
         ReservationKey::Duid(duid) => **duid == *details.duid(),
-        _ => key
-            .relay_sub_option()
-            .is_some_and(|(code, id)| details.path().sub_option(code) == Some(id)),
+        _ => key.fits_line(|code| details.path().sub_option(code)),
     };
     let keys = run.reserved6(vpn, details.prefix);
     let needs_mac = keys.into_iter().flatten().any(|it| matches!(it, ReservationKey::Hardware(_)));

@@ -9,6 +9,8 @@ use ops_config::{HostBoot, HostEntry, HostEntry6, host_keys, value};
 
 /// The number of columns before those of IPv6.
 pub const IPV4_HOST_COLUMNS_LEN: usize = 22;
+/// The number of columns before `key` and `transfer`.
+pub const DUAL_STACK_HOST_COLUMNS_LEN: usize = 28;
 
 impl Record for HostEntry {
     const COLUMNS: &'static [&'static str] = &[
@@ -40,6 +42,8 @@ impl Record for HostEntry {
         "options6",
         "subnet6",
         "lease6",
+        "key",
+        "transfer",
     ];
     const ALIASES: &'static [(&'static str, &'static str)] = &[
         ("macaddress", "mac"),
@@ -75,7 +79,7 @@ impl Record for HostEntry {
             text(file),
             object_text(&self.options),
             joined(&self.classes),
-            if self.blocked { "true".to_owned() } else { String::new() },
+            flag_text(self.blocked),
             text(&self.note),
             text(&self.lease),
             text(script),
@@ -87,15 +91,14 @@ impl Record for HostEntry {
             object_text(&ipv6.options),
             text(&ipv6.subnet),
             text(&ipv6.lease),
+            joined(&self.key),
+            flag_text(self.transfer),
         ]
     }
 
     fn from_row(row: &mut RowReader<'_>) -> Option<HostEntry> {
         let options = object(row, "options", r#"{"routers":["10.0.0.1"]}"#);
-        let blocked = row.one("blocked").map_or(Some(false), boolean);
-        if blocked.is_none() {
-            row.fail("blocked", "expected true or false");
-        }
+        let (blocked, transfer) = (flag(row, "blocked"), flag(row, "transfer"));
         let mut entry = HostEntry {
             name: row.text("name").unwrap_or_default(),
             vpn: row.text("vpn"),
@@ -106,6 +109,8 @@ impl Record for HostEntry {
             remote_id: list(row, "remote-id"),
             subscriber_id: list(row, "subscriber-id"),
             relay_id: list(row, "relay-id"),
+            key: list(row, "key"),
+            transfer,
             address: addresses(row, "address"),
             hostname: row.text("hostname"),
             lease: row.text("lease"),
@@ -118,7 +123,7 @@ impl Record for HostEntry {
             },
             options,
             classes: list(row, "classes"),
-            blocked: blocked.unwrap_or_default(),
+            blocked,
             note: row.text("note"),
             labels: list(row, "labels"),
             ipv6: None,
@@ -144,7 +149,7 @@ impl Record for HostEntry {
         let keys = match host_keys(self) {
             Ok(keys) if keys.is_empty() => Some(
                 "the host has no identifier; set at least one of `mac`, `client-id`, \
-                 `circuit-id`, `remote-id`, `subscriber-id`, `relay-id` or `duid`"
+                 `circuit-id`, `remote-id`, `subscriber-id`, `relay-id`, `key` or `duid`"
                     .to_owned(),
             ),
             keys => keys.err(),
@@ -171,8 +176,8 @@ impl Record for HostEntry {
 
 /// Empty cells remove the IPv6 part of a host. A file without such columns keeps it.
 fn read_ipv6(row: &mut RowReader<'_>, entry: &mut HostEntry) {
-    let has_columns =
-        HostEntry::COLUMNS[IPV4_HOST_COLUMNS_LEN..].iter().any(|it| row.has_column(it));
+    let columns = &HostEntry::COLUMNS[IPV4_HOST_COLUMNS_LEN..DUAL_STACK_HOST_COLUMNS_LEN];
+    let has_columns = columns.iter().any(|column| row.has_column(column));
     entry.ipv6 = has_columns.then_some(None);
     let mut address = addresses(row, "address6");
     // People also write both families into one column.
@@ -226,6 +231,17 @@ fn list(row: &RowReader<'_>, column: &'static str) -> Vec<String> {
 fn addresses(row: &RowReader<'_>, column: &'static str) -> Vec<String> {
     let words = row.all(column).flat_map(|cell| cell.split([',', ';']));
     words.flat_map(str::split_whitespace).map(str::to_owned).collect()
+}
+
+fn flag(row: &mut RowReader<'_>, column: &'static str) -> bool {
+    row.one(column).map_or(Some(false), boolean).unwrap_or_else(|| {
+        row.fail(column, "expected true or false");
+        false
+    })
+}
+
+fn flag_text(is_set: bool) -> String {
+    if is_set { "true".to_owned() } else { String::new() }
 }
 
 /// Reads a boolean, also as spreadsheets write it in some languages.

@@ -27,7 +27,7 @@ mod times;
 mod writer;
 
 pub use circuit_ids::CircuitIdSpaces;
-pub use hosts::IPV4_HOST_COLUMNS_LEN;
+pub use hosts::{DUAL_STACK_HOST_COLUMNS_LEN, IPV4_HOST_COLUMNS_LEN};
 pub use leases::SPREADSHEET_DATES;
 pub use leases6::has_ipv6_leases;
 pub use problems::{Problem, Problems};

@@ -18,14 +18,14 @@ use self::record::{inherit, remember, renew, unpromised};
 use crate::cluster::partner_down::{finite_lease_seconds_max, waits_for_unseen_in};
 use crate::leases::binding::BindingEvent;
 use crate::leases::held_since::Ending;
-use crate::leases::reuse;
+use crate::leases::{line_address, reuse};
 use crate::log::checksum::Mixer;
 use crate::log::command::{Bind, Command, Outcome, Refusal};
 use crate::view::{LedgerTable, LedgerView};
 use crate::{
-    Batch, Binding, BindingState, Checksum, Claim, ClientKey, ConfiguredKeys, Event, Globals,
-    HeldSince, Layout, LeaseKey, LogTime, MemberId, Ownership, Proposal, ReservationKey, Role,
-    Session, Settings, Timestamp, Version,
+    Batch, Binding, BindingState, Checksum, Claim, ClientKey, ConfiguredKeys, Details, Event,
+    Globals, HeldSince, Layout, LeaseKey, LogTime, MemberId, Ownership, Proposal, ReservationKey,
+    Role, Session, Settings, Timestamp, Version,
 };
 
 mod config_preview;
@@ -35,6 +35,7 @@ mod dns_names;
 mod dual_stack;
 mod epoch;
 mod events;
+mod former_holders;
 mod hold;
 mod hosts;
 mod import;
@@ -200,6 +201,10 @@ impl<T: LedgerTable> Applying<'_, T> {
                 self.check_session(sender, session)?;
                 self.end_for_client(address, &client, base_index, BindingEvent::Release, None)
             }
+            Command::ReleaseMoved { address, client, base_index } => {
+                self.check_session(sender, session)?;
+                self.release_moved(address, client, base_index)
+            }
             Command::Decline { address, client, base_index, quarantine_seconds } => {
                 self.check_session(sender, session)?;
                 let quarantine = Some(quarantine_seconds);
@@ -338,11 +343,25 @@ impl<T: LedgerTable> Applying<'_, T> {
         if event == BindingEvent::Allocate && self.is_second_answer(&bind) {
             return Err(Refusal::PromisedSince);
         }
+        if event == BindingEvent::Renew && line_address::leaves_its_line(self.table, &bind) {
+            return Err(Refusal::HeldByAnother);
+        }
         self.promise(sender, bind, event)
     }
 
     /// Records a promise that is permitted.
-    fn promise(&mut self, sender: MemberId, mut bind: Bind, event: BindingEvent) -> Applied {
+    fn promise(&mut self, sender: MemberId, bind: Bind, event: BindingEvent) -> Applied {
+        self.promise_after(sender, bind, event, false)
+    }
+
+    /// The same for a client that may replace another device, whose options it must not inherit.
+    fn promise_after(
+        &mut self,
+        sender: MemberId,
+        mut bind: Bind,
+        event: BindingEvent,
+        is_replacement: bool,
+    ) -> Applied {
         let until = self.now.lease_end(bind.lease_seconds);
         let (address, cltt, index) = (bind.address, self.now, self.index);
         let machine = dual_stack::Machine::new(&bind.client, &bind.hardware, &bind.details);
@@ -370,7 +389,10 @@ impl<T: LedgerTable> Applying<'_, T> {
             let mut binding = unpromised(bind, sender, self.index, self.now);
             let before = self.table.binding(address).filter(|_| event == BindingEvent::Renew);
             let earlier = before.cloned();
-            if let Some(earlier) = earlier {
+            if let Some(mut earlier) = earlier {
+                if is_replacement {
+                    earlier.details = Details::default();
+                }
                 inherit(&mut binding, earlier);
             }
             renew(&mut binding, event, until, cltt);

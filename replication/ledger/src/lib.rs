@@ -59,9 +59,9 @@ pub use leases::binding::{
 };
 pub use leases::claim::{Claim, Claim6};
 pub use leases::details::{Details, REPLY_SECONDS, VALID_SECONDS_MIN};
-pub use leases::details4::Details4;
+pub use leases::details4::{Details4, RelaySource};
 pub use leases::details6::Details6;
-pub use leases::device::Device;
+pub use leases::device::{Device, Successor};
 pub use leases::device6::{Attachment, Device6};
 pub use leases::dns_names::{
     ClientDnsNames, DnsNames, DnsResult, MAYBE_IN_DNS_LEN_MAX, NameCounts, NameEntry, NameTable,
@@ -72,6 +72,7 @@ pub use leases::holding::Holding;
 pub use leases::layout::{KeyUse, Layout};
 pub use leases::limited_classes::{ClassNumber, LimitedClasses};
 pub use leases::line::{Line, LineCounts};
+pub use leases::line_address::{IdentifyBy4, LineMatch, Location};
 pub use leases::ownership::{Ownership, OwnershipMap};
 pub use leases::past::{BindingKey, PastUnreadable, PastView};
 pub use leases::recent_ends::RecentEnds;
@@ -107,6 +108,7 @@ pub use settings::leasequery::{
     ActiveLeasequerySettings, AuthenticationProtocol, DraftNumbers, LeasequeryDialect,
     LeasequeryKind, LeasequerySecret, LeasequerySettings, RequestorSettings, RequestorSettings6,
 };
+pub use settings::named_key::{NamedKey, NamedKeyRef};
 pub use settings::pools::{Allocation, PoolRules};
 pub use settings::reservations::{Reservation, ReservationKey};
 pub use settings::revisions::{ConfigChange, ConfigRevision};

@@ -59,6 +59,14 @@ pub trait LedgerView {
         remote_id: &'a [u8],
     ) -> impl Iterator<Item = &'a Binding> + 'a;
 
+    /// All committed records with this circuit ID, remote ID or subscriber ID, the held ones first.
+    /// `code` is that of the sub-option. A member's journal is not searched.
+    fn committed_with_sub_option<'a>(
+        &'a self,
+        code: u8,
+        value: &'a [u8],
+    ) -> impl Iterator<Item = &'a Binding> + 'a;
+
     /// All IPv6 records with this DUID, the held ones first.
     fn bindings_of_duid<'a>(&'a self, duid: &'a [u8]) -> impl Iterator<Item = &'a Binding> + 'a;
 

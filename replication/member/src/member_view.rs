@@ -130,6 +130,14 @@ impl<V: LedgerView> LedgerView for MemberView<'_, V> {
         records!(self, bindings_of_remote_id(remote_id))
     }
 
+    fn committed_with_sub_option<'a>(
+        &'a self,
+        code: u8,
+        value: &'a [u8],
+    ) -> impl Iterator<Item = &'a Binding> + 'a {
+        records!(self, committed_with_sub_option(code, value))
+    }
+
     fn bindings_of_duid<'a>(&'a self, duid: &'a [u8]) -> impl Iterator<Item = &'a Binding> + 'a {
         records!(self, bindings_of_duid(duid))
     }

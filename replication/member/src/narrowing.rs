@@ -65,6 +65,7 @@ impl Narrowing {
                 }
             }
             Command::Release { address, .. }
+            | Command::ReleaseMoved { address, .. }
             | Command::Decline { address, .. }
             | Command::Reset { address }
             | Command::Revoke { address, .. }

@@ -218,6 +218,7 @@ fn set_aside_unknown(
             set_aside.push(KeyRange::one(bind.address))
         }
         Command::Release { address, .. }
+        | Command::ReleaseMoved { address, .. }
         | Command::Decline { address, .. }
         | Command::Reset { address }
         | Command::Revoke { address, .. }

@@ -49,11 +49,21 @@ pub fn describe() {
         "leasehold_dhcp_probes_total",
         "Ping checks performed before offering an address, by result"
     );
+    describe_counter!(
+        "leasehold_dhcp_transfers_total",
+        "IPv4 leases transferred to a replacement device on the same subscriber line, or to a new \
+         client identifier of the same device"
+    );
     describe_gauge!(
         "leasehold_dhcp_interface_serving",
         "1 if directly attached clients are being served on this interface"
     );
     FamilyMetrics::DHCP4.show_zeros(drop_labels(), &DefaultLimit::ALL);
+    counter!("leasehold_dhcp_transfers_total").absolute(0);
+}
+
+pub(crate) fn count_transfer() {
+    counter!("leasehold_dhcp_transfers_total").increment(1);
 }
 
 /// Describes the metrics of DHCPv6, after [`describe`]. Only a server with `[dhcp6]` has them.
@@ -382,7 +392,8 @@ mod tests {
         };
         assert_eq!(drops("no_address"), Some(1));
         assert_eq!(drops("client_rate"), Some(0));
-        let series = drop_labels().count() + DefaultLimit::ALL.len();
+        let transfers = 1;
+        let series = drop_labels().count() + DefaultLimit::ALL.len() + transfers;
         assert_eq!(recorded.len(), series, "the drop has no second series");
     }
 

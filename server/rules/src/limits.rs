@@ -57,6 +57,13 @@ pub const WAITING_SECONDS_MAX: u32 = 128;
 /// The most records with one hardware address that are read to count those on one link.
 pub const SAME_HARDWARE_MAX: usize = 256;
 
+/// The most records that are read to find the IPv4 leases of one subscriber line.
+pub const LINE_SEARCH_STEPS_MAX: usize = 4096;
+
+/// The most leases of a line that are checked for a moved device, when a new client there gets no
+/// address.
+pub const VACATED_CANDIDATES_MAX: usize = 16;
+
 /// The most old records of one client that are read for one message. These are the newest ones. A
 /// client may have had every address of a pool.
 pub const OLD_RECORDS_MAX: usize = 64;

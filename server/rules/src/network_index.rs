@@ -10,8 +10,8 @@ use crate::v4::parsed_message::RelayOptions;
 use crate::v4::request::Request;
 use crate::v6::index::Index6;
 use replication_ledger::{
-    HardwareAddress, LeasequerySecret, MessageRates, Octets, Reservation, ReservationKey, Settings,
-    Subnet, VpnAddress, VpnNumber, label_hash,
+    HardwareAddress, HostKey, IdentifyBy4, LeasequerySecret, MessageRates, NamedKeyRef, Octets,
+    Reservation, ReservationKey, Settings, Subnet, VpnAddress, VpnNumber, label_hash,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -40,12 +40,15 @@ pub struct NetworkIndex {
     /// True if a subnet has message limits of its own.
     has_rates: bool,
     has_conditionals: bool,
+    has_line_addresses: bool,
     by_hardware: BTreeMap<HardwareAddress, Vec<ReservationPosition>>,
     by_client_identifier: ByOctets,
     by_circuit_id: ByOctets,
     by_remote_id: ByOctets,
     by_subscriber_id: ByOctets,
     by_relay_id: ByOctets,
+    /// The reservations with a named key, by its [`HostKey::hash`].
+    by_named_key: BTreeMap<u64, Vec<ReservationPosition>>,
     /// For each subnet, its reservations by expression.
     by_expression: BTreeMap<SubnetPosition, Vec<usize>>,
     /// The reservations with a host name, by its [`label_hash`].
@@ -60,6 +63,7 @@ impl NetworkIndex {
         let mut index = NetworkIndex { revision: settings.revision, ..NetworkIndex::default() };
         for (position, subnet) in settings.subnets.iter().enumerate() {
             index.ignores_client_ids |= subnet.clients.ignore_client_id;
+            index.has_line_addresses |= subnet.clients.identify_by != IdentifyBy4::Client;
             index.has_rates |= subnet.clients.rates != MessageRates::default();
             index.has_conditionals |= subnet.all_conditionals().next().is_some();
             for relay in &subnet.relays {
@@ -122,6 +126,11 @@ impl NetworkIndex {
         self.ignores_client_ids
     }
 
+    /// True if the addresses of some subnet belong to subscriber lines.
+    pub(crate) fn has_line_addresses(&self) -> bool {
+        self.has_line_addresses
+    }
+
     /// True if a subnet has message limits of its own.
     pub(crate) fn has_rates(&self) -> bool {
         self.has_rates
@@ -157,9 +166,15 @@ impl NetworkIndex {
         request: &Request<'_>,
         relay: &RelayOptions<'_>,
     ) -> impl Iterator<Item = &'a Reservation> {
+        let at = |(subnet, place): ReservationPosition| {
+            settings.subnets.get(subnet)?.reservations.get(place)
+        };
+        let port = NamedKeyRef::switch_port(relay.remote_id, relay.circuit_id);
+        let port = port.filter(|_| !self.by_named_key.is_empty()).map(HostKey::Named);
         let found = [
             positions(&self.by_client_identifier, request.client.identifier()),
             self.by_hardware.get(&request.hardware),
+            port.and_then(|key| self.by_named_key.get(&key.hash())),
             positions(&self.by_circuit_id, relay.circuit_id),
             positions(&self.by_remote_id, relay.remote_id),
             positions(&self.by_subscriber_id, relay.subscriber_id),
@@ -167,10 +182,12 @@ impl NetworkIndex {
         ];
         let by_key = found.into_iter().flatten().flatten().copied();
         let by_key = by_key.filter(move |(subnet, _)| link.contains(subnet));
-        let at = |(subnet, place): ReservationPosition| {
-            settings.subnets.get(subnet)?.reservations.get(place)
+        // Different named keys may have the same hash.
+        let is_meant = move |reservation: &&Reservation| {
+            !matches!(reservation.key, ReservationKey::Named(_))
+                || HostKey::of(&reservation.key) == port
         };
-        by_key.filter_map(at).chain(self.matching(settings, link, request))
+        by_key.filter_map(at).filter(is_meant).chain(self.matching(settings, link, request))
     }
 
     /// Returns the reservations on these subnets whose expressions are true for the client.
@@ -223,6 +240,11 @@ impl NetworkIndex {
             ReservationKey::RemoteId(octets) => (&mut self.by_remote_id, octets),
             ReservationKey::SubscriberId(octets) => (&mut self.by_subscriber_id, octets),
             ReservationKey::RelayId(octets) => (&mut self.by_relay_id, octets),
+            ReservationKey::Named(named) => {
+                let hash = HostKey::Named(named.borrowed()).hash();
+                self.by_named_key.entry(hash).or_default().push(place);
+                return;
+            }
             ReservationKey::Duid(_) => return,
             ReservationKey::Matching(_) => {
                 let (subnet, place) = place;

@@ -10,7 +10,7 @@ use super::v6;
 use crate::StorageError;
 use replication_ledger::{
     Batch, Binding, ConfigChange, Event, Globals, Holding, Host, JournalRecord, LogTime, Merge,
-    NameEntry, PastTime, Proposal, Settings, Version,
+    NameEntry, PastTime, Proposal, RelaySource, Settings, Version,
 };
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -131,7 +131,17 @@ impl CommittedBatch {
 
 /// Encodes a binding.
 pub fn encode_binding(version: Version, binding: &Binding) -> Vec<u8> {
-    encode_in(version, binding)
+    let mut bytes = Vec::with_capacity(USUAL_LEN);
+    append_binding(version, binding, &mut bytes);
+    bytes
+}
+
+/// Encodes a binding to the end of a buffer. Most have no relay source, and no byte for it.
+pub(crate) fn append_binding(version: Version, binding: &Binding, bytes: &mut Vec<u8>) {
+    append(version, binding, bytes);
+    if let Some(source) = binding.details.relay_source().filter(|_| version >= RelaySource::SINCE) {
+        append_plain(&source, bytes);
+    }
 }
 
 /// Decodes a binding.
@@ -139,7 +149,15 @@ pub fn encode_binding(version: Version, binding: &Binding) -> Vec<u8> {
 /// # Errors
 /// See [`decode`].
 pub fn decode_binding(bytes: &[u8]) -> Result<Binding, StorageError> {
-    decode(bytes, "binding")
+    let what = "binding";
+    let (version, record) = split_version(bytes, what)?;
+    read_whole(version, record, what, |reader| {
+        let mut binding: Binding = reader.plain()?;
+        if version >= RelaySource::SINCE && binding.is_ipv4() && !reader.rest.is_empty() {
+            binding.details.set_relay_source(Some(reader.plain()?));
+        }
+        Ok(binding)
+    })
 }
 
 /// Encodes the globals, in the version that they name.
@@ -174,6 +192,7 @@ pub fn encode_journal_record(version: Version, record: &JournalRecord) -> Vec<u8
     if version >= PastTime::EXACT_SINCE {
         writer.plain(&record.later_off_millis);
     }
+    super::records::write_relay_source(&record.details, &mut writer);
     if let Some(first) = super::records::first_in(version, record) {
         first.write(&mut writer).expect("every version after 6 has it");
     }
@@ -192,6 +211,7 @@ pub fn decode_journal_record(bytes: &[u8]) -> Result<JournalRecord, StorageError
         if version >= PastTime::EXACT_SINCE {
             record.later_off_millis = reader.plain()?;
         }
+        super::records::read_relay_source(&mut record.details, reader)?;
         let has_first = !v6::is_positional(version) && !reader.rest.is_empty();
         Ok(JournalRecord { first: has_first.then(|| Stored::read(reader)).transpose()?, ..record })
     })

@@ -207,15 +207,6 @@ fn names6(binding: &ledger::Binding) -> ledger::NameEntry {
 
 /// Returns samples in a version, after checking that each is decoded as it was.
 fn samples(version: Version) -> Vec<(&'static str, Vec<u8>)> {
-    fn sample<T: PartialEq + std::fmt::Debug>(
-        value: T,
-        encode: impl Fn(&T) -> Vec<u8>,
-        decode: impl Fn(&[u8]) -> Result<T, crate::StorageError>,
-    ) -> Vec<u8> {
-        let bytes = encode(&value);
-        assert_eq!(decode(&bytes).ok(), Some(value));
-        bytes
-    }
     use encoding::*;
     let entry = |batch: Batch| {
         sample(batch, |batch| encode_batch(version, batch).expect("encodes"), decode_batch)
@@ -275,7 +266,66 @@ fn samples(version: Version) -> Vec<(&'static str, Vec<u8>)> {
         globals.open_conflicts.insert(conflict.address, conflict.until);
         samples.push(("open-conflict", sample(globals, encode_globals, decode_globals)));
     }
+    if version >= ledger::IdentifyBy4::SINCE {
+        samples.extend(samples_with_ports(version));
+    }
     samples
+}
+
+fn sample<T: PartialEq + std::fmt::Debug>(
+    value: T,
+    encode: impl Fn(&T) -> Vec<u8>,
+    decode: impl Fn(&[u8]) -> Result<T, crate::StorageError>,
+) -> Vec<u8> {
+    let bytes = encode(&value);
+    assert_eq!(decode(&bytes).ok(), Some(value));
+    bytes
+}
+
+/// Records of addresses that belong to ports, and of a relay agent that sends from its uplink.
+fn samples_with_ports(version: Version) -> Vec<(&'static str, Vec<u8>)> {
+    use encoding::*;
+    let (mut binding, mut record, mut batch) = (contract::sample(), journal_record(), batch());
+    let source = ledger::RelaySource { giaddr: [10, 0, 0, 1].into(), source: [10, 9, 9, 9].into() };
+    binding.details.set_relay_source(Some(source));
+    record.details.set_relay_source(Some(source));
+    let (address, client) = (binding.address, binding.client.clone());
+
+    let port = ledger::NamedKey::switch_port(b"sw1"[..].into(), b"7"[..].into());
+    let key = ledger::ReservationKey::Named(Box::new(port));
+    let host = ledger::Host { allows_transfer: true, ..ledger::Host::new("flat", [key.clone()]) };
+    let mut globals = ledger::Globals { version, ..globals() };
+    globals.former_holders.insert((address, client.clone()), binding.until);
+    let mut settings = settings_tests::clients();
+    settings.subnets[0].clients.identify_by = ledger::IdentifyBy4::CircuitId;
+    settings.subnets[0].reservations[0].allows_transfer = true;
+
+    let bind = ledger::Bind {
+        address,
+        client: client.clone(),
+        hardware: binding.hardware,
+        lease_seconds: 60,
+        reservation: Some(key),
+        giaddr: source.giaddr,
+        details: binding.details.clone(),
+        classes: Default::default(),
+        names: ledger::RequestedNames::Nothing,
+        is_renewal: false,
+    };
+    batch.proposals[0].commands = vec![
+        ledger::Command::Bind(Box::new(bind)),
+        ledger::Command::ReleaseMoved { address, client, base_index: 7 },
+    ];
+    let encode_commands = |batch: &Batch| encode_batch(version, batch).expect("encodes");
+    let encode_journaled = |record: &_| encode_journal_record(version, record);
+    vec![
+        ("port-binding", sample(binding, |lease| encode_binding(version, lease), decode_binding)),
+        ("port-commands", sample(batch, encode_commands, decode_batch)),
+        ("port-globals", sample(globals, encode_globals, decode_globals)),
+        ("port-host", sample(host, |host| encode_host(version, host), decode_host)),
+        ("port-journal-record", sample(record, encode_journaled, decode_journal_record)),
+        ("port-settings", sample(settings, |all| encode_settings(version, all), decode_settings)),
+    ]
 }
 
 #[test]

@@ -29,6 +29,7 @@ use replication_ledger::{
     MacSource, MemberChange, OptionValue6, PoolRules6, Prefix6, PrefixPool, Range6, RecentEnds,
     RequestorSettings6, Reservation6, Settings6, Subnet6, SubnetIds,
 };
+use replication_ledger::{Details, IdentifyBy4, NamedKey, RelaySource};
 use replication_ledger::{KerberosAccount, KerberosCause, KerberosFault, NameOwnership};
 use std::collections::VecDeque;
 
@@ -43,7 +44,7 @@ fields! {
         since 8: 28 recent_ends, 29 join_tokens, 30 drain_plans, 31 console_sessions,
             32 authority_names, 33 initial_duid, 34 transferred, 35 subnet_ids,
             36 kerberos_faults;
-        since 9: 37 open_conflicts;
+        since 9: 37 open_conflicts, 38 former_holders;
     }
     ConfiguredKeys { since 7: 1 pools, 2 reservations; }
     AnnouncedImport { since 7: 1 index, 2 until, 3 ranges; }
@@ -115,7 +116,10 @@ fields! {
         since 7: 6 boot, 7 conditionals;
     }
     Conditional { since 7: 1 condition, 2 options, 3 boot, 4 lease; }
-    Reservation { since 6: 1 key, 2 address, 3 host_name, 4 options, 5 boot, 6 condition; }
+    Reservation {
+        since 6: 1 key, 2 address, 3 host_name, 4 options, 5 boot, 6 condition;
+        since 9: 7 allows_transfer;
+    }
     OptionValue { since 6: 1 code, 2 data, 3 sending; since 8: 4 merges; }
     LeaseTimes {
         since 6: 1 default_seconds, 2 min_seconds, 3 max_seconds, 4 renew, 5 rebind;
@@ -130,6 +134,7 @@ fields! {
             11 addresses_per_mac_max, 12 rates, 13 fqdn, 14 name_suffix, 15 names;
         since 7: 16 has_default_mac_limit, 17 always_broadcast, 18 unrequested_options,
             19 routers_with_routes;
+        since 9: 20 identify_by;
     }
     MessageRates { since 6: 1 client, 2 circuit, 3 relay; }
     NameRules {
@@ -183,6 +188,7 @@ fields! {
         since 6: 1 name, 2 vpn, 3 subnet, 4 keys, 5 addresses, 6 host_name, 7 options,
             8 options_source, 9 boot, 10 classes, 11 is_blocked, 12 note, 13 changed_index;
         since 7: 14 lease_seconds, 15 labels, 16 ipv6;
+        since 9: 17 allows_transfer;
     }
     HostChange { since 6: 1 name, 2 replaces, 3 host; }
 }
@@ -240,10 +246,13 @@ variants! {
             45 SetInitialDuid(duid),
             46 Transfer { bind, base_index },
             47 SetKerberosFaults { key, faults };
+        since 9:
+            48 ReleaseMoved { address, client, base_index };
     }
     TakeOver { since 7: 0 Nothing, 1 Dhcpd, 2 Unowned, 3 All; }
     ClassFamily { since 7: 0 Ipv4, 1 Ipv6, 2 All; }
     IdentifyBy { since 7: 0 Duid, 1 Mac, 2 RemoteId, 3 SubscriberId, 4 InterfaceId; }
+    IdentifyBy4 { since 9: 0 Client, 1 CircuitId, 2 RemoteId, 3 SubscriberId; }
     MacSource {
         since 7: 0 Relay, 1 Frame, 2 LinkLocal, 3 Duid;
         since 8: 4 DocsisCmts, 5 DocsisModem, 6 RemoteId;
@@ -254,6 +263,7 @@ variants! {
         since 6: 0 Hardware(hardware), 1 ClientIdentifier(octets), 2 CircuitId(octets),
             3 RemoteId(octets), 4 SubscriberId(octets), 5 RelayId(octets), 6 Matching(text);
         since 7: 7 Duid(octets);
+        since 9: 8 Named(key);
     }
     ReplacedHost { since 6: 0 Any, 1 None, 2 Version(index); }
     Allocation { since 6: 0 Rotating, 1 Sequential, 2 Random, 3 LeastRecentlyUsed; }
@@ -297,10 +307,10 @@ variants! {
 }
 
 // These have the same bytes in all versions. Most are written for each lease.
-plain! { ConsoleSession, ConsoleSessions, SubnetIds }
+plain! { ConsoleSession, ConsoleSessions, NamedKey, SubnetIds }
 plain! { DrainPlan, JoinTokens, MemberChange, Prefix6, Range6, RecentEnds }
 plain! {
-    AddressRange, Bind, BucketMap, Checksum, ClientKey, ConfigChange, ContactLoss, DnsResult,
+    AddressRange, BucketMap, Checksum, ClientKey, ConfigChange, ContactLoss, DnsResult,
     EventId, Fingerprint, HardwareAddress, ImportedLease, LogTime, LossyRecovery, MemberId,
     Octets, OwnershipMap, PartnerDown, PastTime, Prefix, RunningTime, SecretHash, Session, Timestamp,
     Vpn, VpnAddress, VpnNumber, VpnRange, WallClock, Spaces, Salt, LeaseKeys, Registration,
@@ -327,6 +337,38 @@ impl Stored for Proposal {
         let (member, session, sequence) = reader.plain()?;
         Ok(Proposal { member, session, sequence, commands: Stored::read(reader)? })
     }
+}
+
+/// From version 9 on, a promise is followed by its relay source.
+impl Stored for Bind {
+    fn write(&self, writer: &mut Writer) -> Result<(), TooNew> {
+        writer.plain(self);
+        write_relay_source(&self.details, writer);
+        Ok(())
+    }
+
+    fn read(reader: &mut Reader<'_>) -> Result<Self, Unreadable> {
+        let mut bind: Bind = reader.plain()?;
+        read_relay_source(&mut bind.details, reader)?;
+        Ok(bind)
+    }
+}
+
+/// Appends the relay source of a record. An older version leaves it out.
+pub(super) fn write_relay_source(details: &Details, writer: &mut Writer) {
+    if writer.version >= RelaySource::SINCE {
+        writer.plain(&details.relay_source());
+    }
+}
+
+pub(super) fn read_relay_source(
+    details: &mut Details,
+    reader: &mut Reader<'_>,
+) -> Result<(), Unreadable> {
+    if reader.version >= RelaySource::SINCE {
+        details.set_relay_source(reader.plain()?);
+    }
+    Ok(())
 }
 
 /// From version 9 on, the list is followed by the cause of each conflict.
@@ -368,6 +410,7 @@ impl Stored for Merge {
         if writer.version >= PastTime::EXACT_SINCE {
             writer.plain(&(self.record.later_off_millis, self.sent_wall));
         }
+        write_relay_source(&self.record.details, writer);
         Ok(())
     }
 
@@ -379,6 +422,7 @@ impl Stored for Merge {
         if reader.version >= PastTime::EXACT_SINCE {
             (merge.record.later_off_millis, merge.sent_wall) = reader.plain()?;
         }
+        read_relay_source(&mut merge.record.details, reader)?;
         Ok(merge)
     }
 }

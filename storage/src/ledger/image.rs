@@ -59,7 +59,7 @@ impl Records {
     ) -> Result<(), StorageError> {
         let address = binding.address;
         let start = self.encoded.len();
-        encoding::append(version, binding, &mut self.encoded);
+        encoding::append_binding(version, binding, &mut self.encoded);
         self.bindings.push((address, start..self.encoded.len()));
         if replaces == Replaces::SameRelayId {
             return Ok(());

@@ -4,6 +4,7 @@
 mod addresses;
 mod machine;
 mod memory;
+mod ports;
 mod shared_mac;
 
 use anyhow::{Context, Result, ensure};

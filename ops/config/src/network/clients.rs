@@ -3,7 +3,9 @@
 use super::names::NameKeys;
 use crate::value;
 use ops_config_file::Section;
-use replication_ledger::{Authoritative, BootpService, ClientRules, MessageRates, Octets};
+use replication_ledger::{
+    Authoritative, BootpService, ClientRules, IdentifyBy4, MessageRates, Octets,
+};
 use server_rules::limits::SAME_HARDWARE_MAX;
 use server_wire::{Format, OptionCode};
 
@@ -32,6 +34,7 @@ pub(super) struct ClientKeys {
     names: NameKeys,
     unrequested_options: Option<Octets>,
     routers_with_routes: Option<bool>,
+    identify_by: Option<IdentifyBy4>,
 }
 
 impl ClientKeys {
@@ -48,6 +51,7 @@ impl ClientKeys {
         let ping_check_millis =
             section.take("ping_check").and_then(|item| item.parse(value::short_wait_millis));
         let bootp = section.take("bootp").and_then(|item| item.parse(bootp));
+        let identify_by = section.take("identify_by").and_then(|item| item.parse(identify_by));
         let authoritative =
             section.take("authoritative").and_then(|item| item.parse(authoritative));
         let addresses_per_remote_id = addresses(section, "addresses_per_remote_id");
@@ -68,6 +72,7 @@ impl ClientKeys {
             ping_check_millis,
             unrequested_options,
             routers_with_routes,
+            identify_by,
             ..ClientKeys::take_shared(section)
         }
     }
@@ -119,6 +124,7 @@ impl ClientKeys {
                 .unrequested_options
                 .or_else(|| outer.unrequested_options.clone()),
             routers_with_routes: self.routers_with_routes.or(outer.routers_with_routes),
+            identify_by: self.identify_by.or(outer.identify_by),
         }
     }
 
@@ -145,6 +151,7 @@ impl ClientKeys {
             names: self.names.rules(),
             unrequested_options: self.unrequested_options.clone(),
             routers_with_routes: self.routers_with_routes.unwrap_or(usual.routers_with_routes),
+            identify_by: self.identify_by.unwrap_or(usual.identify_by),
         }
     }
 }
@@ -211,6 +218,18 @@ fn bootp(text: &str) -> Result<BootpService, String> {
             Err(format!("`{text}` is not a valid value; use \"no\", \"reserved\" or \"automatic\""))
         }
     }
+}
+
+fn identify_by(text: &str) -> Result<IdentifyBy4, String> {
+    let advice = match text {
+        "client-id" => return Ok(IdentifyBy4::Client),
+        "circuit-id" => return Ok(IdentifyBy4::CircuitId),
+        "remote-id" => return Ok(IdentifyBy4::RemoteId),
+        "subscriber-id" => return Ok(IdentifyBy4::SubscriberId),
+        "mac" => "to identify clients by MAC address, set `ignore_client_id = true` instead",
+        _ => "use \"client-id\", \"circuit-id\", \"remote-id\" or \"subscriber-id\"",
+    };
+    Err(format!("`{text}` is not a valid value for DHCPv4; {advice}"))
 }
 
 fn authoritative(text: &str) -> Result<Authoritative, String> {

@@ -384,11 +384,12 @@ fn read_reservation<'a>(
     if let Some(item) = &expression {
         keys.push(item.text().map(|text| ReservationKey::Matching(text.as_bytes().into())));
     }
+    let transfer = section.take("transfer").filter(|item| item.boolean() == Some(true));
     section.finish();
     if keys.len() != 1 {
         item.fail(format!(
             "the reservation has {} client identifiers; specify exactly one of mac, client-id, \
-             circuit-id, remote-id, subscriber-id, relay-id or match",
+             circuit-id, remote-id, subscriber-id, relay-id, key or match",
             keys.len()
         ));
         return None;
@@ -397,7 +398,11 @@ fn read_reservation<'a>(
     let options = options.unwrap_or_default();
     let boot = boot.unwrap_or_default();
     let condition = condition.map(Box::new);
-    Some((Reservation { key, address: address?, host_name, options, boot, condition }, item))
+    if let Some(transfer) = transfer.as_ref().filter(|_| !key.names_line()) {
+        transfer.fail(crate::hosts::TRANSFER_NEEDS_LINE);
+    }
+    let (address, allows_transfer) = (address?, transfer.is_some());
+    Some((Reservation { key, address, host_name, options, boot, condition, allows_transfer }, item))
 }
 
 type ReadKey = fn(&str) -> Result<ReservationKey, String>;
@@ -415,6 +420,7 @@ fn take_keys(section: &mut Section<'_>) -> Vec<Option<ReservationKey>> {
     key("remote-id", |text| value::identifier(text).map(ReservationKey::RemoteId));
     key("subscriber-id", |text| value::identifier(text).map(ReservationKey::SubscriberId));
     key("relay-id", |text| value::identifier(text).map(ReservationKey::RelayId));
+    key("key", crate::named_key::parse);
     keys
 }
 

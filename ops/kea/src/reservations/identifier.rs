@@ -4,7 +4,7 @@ use crate::Result;
 use crate::arguments;
 use crate::reply::plain_hex;
 use ops_config::edit::Family;
-use replication_ledger::{HardwareAddress, Octets, ReservationKey};
+use replication_ledger::{HardwareAddress, NamedKey, Octets, ReservationKey};
 use server_wire::options::format::hexadecimal;
 
 pub(super) const KINDS: [&str; 5] = ["duid", "hw-address", "client-id", "circuit-id", "flex-id"];
@@ -36,6 +36,11 @@ impl Identifier {
             Duid(octets) => (family.pick(None, Some("duid"))?, &octets[..]),
             CircuitId(octets) => (family.pick("circuit-id", "flex-id"), &octets[..]),
             RemoteId(it) | SubscriberId(it) | RelayId(it) | Matching(it) => ("flex-id", &it[..]),
+            // Kea would concatenate the parts.
+            Named(key) => {
+                let octets = [&key.scope[..], &key.value[..]].concat().into();
+                return Some(Identifier { kind: "flex-id", octets });
+            }
         };
         Some(Identifier { kind, octets: octets.into() })
     }
@@ -52,6 +57,10 @@ impl Identifier {
         let kinds = [ClientIdentifier, Duid, CircuitId, RemoteId, SubscriberId, RelayId, Matching];
         let mut keys = Vec::from(kinds.map(|key| key(self.octets.clone())));
         keys.push(Hardware(HardwareAddress::new(1, &self.octets)));
+        keys.extend((1..self.octets.len().min(usize::from(u8::MAX))).map(|len| {
+            let (remote_id, circuit_id) = self.octets.split_at(len);
+            Named(Box::new(NamedKey::switch_port(remote_id.into(), circuit_id.into())))
+        }));
         keys.retain(|key| Identifier::of(key, family).as_ref() == Some(self));
         keys
     }

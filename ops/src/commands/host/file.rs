@@ -14,7 +14,9 @@ use ops_api::hosts::{
     CHANGES_LEN_MAX, HOST_FILE_PATH, HOSTS_PATH, HostFile, HostOutcome, HostPage,
 };
 use ops_config::{HostDryRun, HostEntry};
-use ops_tables::{CircuitIdSpaces, IPV4_HOST_COLUMNS_LEN, Problem, Problems, Record};
+use ops_tables::{
+    CircuitIdSpaces, DUAL_STACK_HOST_COLUMNS_LEN, IPV4_HOST_COLUMNS_LEN, Problem, Problems, Record,
+};
 use std::io::{self, BufWriter};
 
 #[derive(Debug, Args)]
@@ -150,11 +152,18 @@ fn advice_after(error: &anyhow::Error, first_line: u64) -> String {
 
 pub(super) fn export(arguments: &ExportArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
-    // Members of a release without IPv6 refuse the question.
-    let with_ipv6 = || api.get::<HostPage>(&format!("{HOSTS_PATH}?limit=1&kind=ipv6"));
-    let has_ipv6 = arguments.format == FileFormat::Jsonl
-        || with_ipv6().is_ok_and(|page| !page.items.is_empty());
-    let len = if has_ipv6 { HostEntry::COLUMNS.len() } else { IPV4_HOST_COLUMNS_LEN };
+    // Older releases refuse the question about a kind that they lack.
+    let has_kind = |kind: &str| {
+        let page = api.get::<HostPage>(&format!("{HOSTS_PATH}?limit=1&kind={kind}"));
+        page.is_ok_and(|page| !page.items.is_empty())
+    };
+    let len = if arguments.format == FileFormat::Jsonl || has_kind("port") {
+        HostEntry::COLUMNS.len()
+    } else if has_kind("ipv6") {
+        DUAL_STACK_HOST_COLUMNS_LEN
+    } else {
+        IPV4_HOST_COLUMNS_LEN
+    };
     let out = BufWriter::new(io::stdout().lock());
     let mut file = OutputFile::new(out, arguments.format, &HostEntry::COLUMNS[..len])?;
     let mut progress = None;
@@ -163,9 +172,10 @@ pub(super) fn export(arguments: &ExportArguments) -> Result<()> {
         progress.get_or_insert_with(new).add(page.items.len() as u64);
         for host in page.items {
             ensure!(
-                has_ipv6 || host.ipv6().is_none(),
-                "the export is incomplete because IPv6 settings were added to a host reservation \
-                 during the export; run the export again"
+                (len >= DUAL_STACK_HOST_COLUMNS_LEN || host.ipv6().is_none())
+                    && (len == HostEntry::COLUMNS.len() || host.key.is_empty() && !host.transfer),
+                "the export is incomplete because a host reservation received settings that need \
+                 additional columns during the export; run the export again"
             );
             // Only this cluster knows the version.
             file.write(&HostEntry { version: None, ..host })?;

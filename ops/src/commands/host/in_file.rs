@@ -45,8 +45,9 @@ fn is_known_as(host: &HostEntry, name: &str) -> bool {
         value::hex(name).ok().map(|octets| octets.to_string()),
         name.parse::<Ipv6Addr>().ok().map(|address| address.to_string()),
     ];
-    let HostEntry { mac, client_id, circuit_id, remote_id, subscriber_id, relay_id, .. } = host;
-    let identifiers = [mac, client_id, circuit_id, remote_id, subscriber_id, relay_id];
+    let HostEntry { mac, client_id, circuit_id, remote_id, subscriber_id, relay_id, key, .. } =
+        host;
+    let identifiers = [mac, client_id, circuit_id, remote_id, subscriber_id, relay_id, key];
     let lists = identifiers.into_iter().chain(host.ipv6().map(|part| &part.duid));
     let mut own = lists.flatten().chain(&host.hostname).map(String::as_str).chain(addresses(host));
     own.any(|text| spellings.iter().flatten().any(|typed| typed.eq_ignore_ascii_case(text)))

@@ -125,12 +125,14 @@ impl Row for ListedReservation {
         "remote_id",
         "subscriber_id",
         "relay_id",
+        "key",
         "match",
         "address",
         "hostname",
         "file",
         "classes",
         "blocked",
+        "transfer",
         "note",
     ];
     const RARE: &'static [&'static str] = Self::COLUMNS.split_at(3).1;
@@ -149,12 +151,14 @@ impl Row for ListedReservation {
             host.remote_id.join(" "),
             host.subscriber_id.join(" "),
             host.relay_id.join(" "),
+            host.key.join(" "),
             self.expression.clone().unwrap_or_default(),
             Vec::from_iter(addresses(host)).join(" "),
             host.hostname.clone().unwrap_or_default(),
             host.boot.file.clone().unwrap_or_default(),
             host.classes.join(" "),
             if host.blocked { "yes" } else { "" }.to_owned(),
+            if host.transfer { "yes" } else { "" }.to_owned(),
             host.note.clone().unwrap_or_default(),
         ]
     }

@@ -134,6 +134,9 @@ pub(crate) struct ChangeArguments {
     /// Whether to block the host from obtaining an address
     #[arg(long, value_name = "true|false", num_args = 0..=1, default_missing_value = "true")]
     blocked: Option<bool>,
+    /// Whether a new device on the host's port or subscriber line takes over its IPv4 lease
+    #[arg(long, value_name = "true|false", num_args = 0..=1, default_missing_value = "true")]
+    transfer: Option<bool>,
     /// A free-form note
     #[arg(long, value_name = "TEXT")]
     note: Option<String>,
@@ -165,6 +168,9 @@ pub(crate) struct KeyArguments {
     /// The relay ID, as text or as hexadecimal with a 0x prefix
     #[arg(long, value_name = "ID")]
     relay_id: Vec<String>,
+    /// A named key. For a port of a switch, use switch-port=REMOTE-ID,CIRCUIT-ID
+    #[arg(long, value_name = "NAME=VALUE")]
+    key: Vec<String>,
     /// The DHCPv6 client's DUID, in hexadecimal
     #[arg(long, value_name = "HEX")]
     duid: Vec<String>,
@@ -273,7 +279,7 @@ fn pages(
 }
 
 impl KeyArguments {
-    fn lists(&self) -> [(&'static str, &Vec<String>); 7] {
+    fn lists(&self) -> [(&'static str, &Vec<String>); 8] {
         [
             ("mac", &self.mac),
             ("client-id", &self.client_id),
@@ -281,6 +287,7 @@ impl KeyArguments {
             ("remote-id", &self.remote_id),
             ("subscriber-id", &self.subscriber_id),
             ("relay-id", &self.relay_id),
+            ("key", &self.key),
             ("duid", &self.duid),
         ]
     }
@@ -295,8 +302,16 @@ impl KeyArguments {
 impl ChangeArguments {
     /// Changes the fields of a host that are set in the arguments.
     fn change(&self, entry: &mut HostEntry) -> Result<()> {
-        let KeyArguments { mac, client_id, circuit_id, remote_id, subscriber_id, relay_id, duid } =
-            &self.keys;
+        let KeyArguments {
+            mac,
+            client_id,
+            circuit_id,
+            remote_id,
+            subscriber_id,
+            relay_id,
+            key,
+            duid,
+        } = &self.keys;
         let mut ipv6 = entry.ipv6().cloned().unwrap_or_default();
         let [address, address6] = [false, true].map(|wants_ipv6| {
             let given = self.address.iter().filter(|it| is_ipv6(it) == wants_ipv6);
@@ -309,6 +324,7 @@ impl ChangeArguments {
             (remote_id, &mut entry.remote_id),
             (subscriber_id, &mut entry.subscriber_id),
             (relay_id, &mut entry.relay_id),
+            (key, &mut entry.key),
             (duid, &mut ipv6.duid),
             (&address, &mut entry.address),
             (&address6, &mut ipv6.address),
@@ -338,6 +354,7 @@ impl ChangeArguments {
         set_options(&mut ipv6.options, &self.options6)?;
         entry.set_ipv6(ipv6);
         entry.blocked = self.blocked.unwrap_or(entry.blocked);
+        entry.transfer = self.transfer.unwrap_or(entry.transfer);
         Ok(())
     }
 }

@@ -123,12 +123,21 @@ fn named(api: &AdminClient, name: &str) -> Vec<Search> {
     let mut searches = Vec::new();
     if let Some(host) = by_name::reservation(api, name) {
         let duids = host.ipv6().map(|ipv6| ipv6.duid.clone()).unwrap_or_default();
+        let addresses6 = host.ipv6().into_iter().flat_map(|ipv6| &ipv6.address);
+        let addresses: Vec<IpAddr> =
+            host.address.iter().chain(addresses6).filter_map(|text| text.parse().ok()).collect();
         searches.extend(host.mac.into_iter().map(Search::Mac));
         searches.extend(host.client_id.into_iter().map(Search::ClientId));
         searches.extend(duids.into_iter().map(Search::Duid));
         searches.extend(host.circuit_id.into_iter().map(Search::CircuitId));
         searches.extend(host.remote_id.into_iter().map(Search::RemoteId));
         searches.extend(host.subscriber_id.into_iter().map(Search::SubscriberId));
+        // A search has one identifier. The address is exact, and the port may be that of any switch.
+        if !host.key.is_empty() {
+            searches.extend(addresses.into_iter().map(Search::Ip));
+            let ports = host.key.iter().filter_map(|key| Some(key.rsplit_once(',')?.1.to_owned()));
+            searches.extend(ports.map(Search::CircuitId));
+        }
     }
     let leases = by_name::with_hostname(api, name, "").unwrap_or_default();
     searches.extend(leases.ipv4.into_iter().map(|lease| Search::Mac(lease.mac)));

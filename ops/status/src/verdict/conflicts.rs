@@ -65,6 +65,14 @@ pub(super) fn problems(evidence: &Evidence) -> impl Iterator<Item = ServiceProbl
                 ),
                 "Give each client its own MAC address, or raise the lease limit.",
             ),
+            ConflictCause::Replaced => (
+                format!(
+                    "The device {mac} did not answer a ping, so its address went to a new device on \
+                     its port or subscriber line. It has since tried to renew that address."
+                ),
+                "If the line has several devices, turn off `transfer` in its reservation and \
+                 `identify_by` in its subnet. If the device has only moved, no change is needed.",
+            ),
             _ => (
                 "Both clients may have connectivity problems until one of them gets another \
                  address."

@@ -71,16 +71,12 @@ impl Reservation {
     /// message and not a binding, so every client may be the one of a reservation with an
     /// expression.
     pub fn may_name_holder(&self, binding: &Binding) -> bool {
-        let has = |code, value: &[u8]| binding.relay_sub_option(code) == Some(value);
         match &self.key {
             ReservationKey::Hardware(_)
             | ReservationKey::ClientIdentifier(_)
             | ReservationKey::Duid(_) => self.names_holder(binding),
-            ReservationKey::CircuitId(value) => has(1, value),
-            ReservationKey::RemoteId(value) => has(2, value),
-            ReservationKey::SubscriberId(value) => has(6, value),
-            ReservationKey::RelayId(value) => has(12, value),
             ReservationKey::Matching(_) => true,
+            line => line.is_line_of(binding),
         }
     }
 }

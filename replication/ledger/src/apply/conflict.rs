@@ -25,6 +25,11 @@ pub enum Displacement {
         /// The end of the displaced promise. It may be late, but is never early.
         until: Timestamp,
     },
+    /// The client's device seemed to have left its line, and another one got the address [AV-Q16].
+    Replacement {
+        /// The end of the displaced promise.
+        until: Timestamp,
+    },
 }
 
 /// Returns the cause of the conflict that a renewal with this claim reveals. `None` if there is no
@@ -38,6 +43,12 @@ pub fn new_conflict(
     let is_shown = view.globals().has_open_conflict(claim.address);
     if is_shown || !claim.is_for(known) || claim.continues(known) {
         return None;
+    }
+    // A new device that finds the former holder by ARP declines the address.
+    if matches!(known.state, BindingState::Active | BindingState::Reset | BindingState::Declined)
+        && let Some(until) = view.globals().former_holder_until(claim.address, claim.client)
+    {
+        return Some(Displacement::Replacement { until });
     }
     match transfer::displaced_until(view, known, hardware) {
         Some(until) => Some(Displacement::Transfer { until }),
@@ -77,7 +88,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             until: match cause {
                 // The ledger lacks this promise, and its client is now told to stop.
                 Displacement::Resumption => self.now,
-                Displacement::Transfer { until } => until,
+                Displacement::Transfer { until } | Displacement::Replacement { until } => until,
             },
             cltt: PastTime::at(self.now),
             committed: Some(CommittedBinding::from_binding(known)),
@@ -85,6 +96,10 @@ impl<T: LedgerTable> Applying<'_, T> {
             is_of_transfer: cause != Displacement::Resumption,
         };
         let has_event = globals.version >= Conflict::OPEN_SINCE;
+        if known.state == BindingState::Declined {
+            // Such a conflict does not stay open, so nothing else would stop further reports.
+            self.table.globals_mut().former_holders.remove(&(address, conflict.client.clone()));
+        }
         self.show_conflict(conflict, has_event.then_some(overlap));
         Outcome::Done { count: 1 }
     }

@@ -7,8 +7,7 @@ use crate::leases::reuse;
 use crate::log::command::Bind;
 use crate::view::LedgerTable;
 use crate::{
-    BindingState, Event, EventId, HeldSince, Holding, LeaseEnd, LeaseKey, MemberId, MemberRecord,
-    Outcome, Session, Timestamp,
+    BindingState, Event, EventId, HeldSince, Holding, LeaseEnd, LeaseKey, Outcome, Timestamp,
 };
 
 impl<T: LedgerTable> Applying<'_, T> {
@@ -60,11 +59,7 @@ impl<T: LedgerTable> Applying<'_, T> {
     // [AV-J3] An end that a merge may take back is not published.
     pub(super) fn withhold_end(&mut self, address: LeaseKey) -> bool {
         let globals = self.table.globals();
-        let may_renew = |(id, server): (MemberId, &MemberRecord)| {
-            let has_served = server.session != Session(0) && !globals.draining.contains(&id);
-            has_served && server.lost.is_some() && !reuse::authority_over(globals, server)
-        };
-        let waits = globals.version >= HeldSince::SINCE && globals.servers().any(may_renew);
+        let waits = globals.version >= HeldSince::SINCE && reuse::lost_server_may_renew(globals);
         if waits {
             self.set_ending(address, Ending::Withheld);
         }

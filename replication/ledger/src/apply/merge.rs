@@ -176,7 +176,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             let reservation = Reserved::of(&*self.table, record.address);
             let theirs = record.claim().continues(binding)
                 || reservation.is_some_and(|r| r.passes(binding, record.claim(), globals))
-                || transfer::joins(globals, record, binding);
+                || transfer::joins(&*self.table, record, binding);
             return match (theirs, over) {
                 (true, _) => Meeting::Own,
                 (false, true) => Meeting::Over,

@@ -53,11 +53,15 @@ impl<T: LedgerTable> Applying<'_, T> {
 }
 
 /// Removes the entries that have ended. If the list is still full, removes the one that ends first.
-pub(super) fn make_room(ends: &mut BTreeMap<LeaseKey, Timestamp>, len_max: usize, now: Timestamp) {
+pub(super) fn make_room<K: Ord + Clone>(
+    ends: &mut BTreeMap<K, Timestamp>,
+    len_max: usize,
+    now: Timestamp,
+) {
     ends.retain(|_, until| *until > now);
     if ends.len() >= len_max
-        && let Some((&soonest, _)) = ends.iter().min_by_key(|(_, until)| **until)
+        && let Some((soonest, _)) = ends.iter().min_by_key(|(_, until)| **until)
     {
-        ends.remove(&soonest);
+        ends.remove(&soonest.clone());
     }
 }

@@ -2,10 +2,10 @@
 //! and stored as a whole.
 
 use crate::{
-    AnnouncedImport, Assertion, BucketMap, Checksum, ConfiguredKeys, Conflict, ConsoleSessions,
-    DrainPlan, EventId, JoinTokens, LeaseKey, LogTime, MemberId, Octets, OwnershipMap, RecentEnds,
-    Resumed, Session, Settings, Spaces, SubnetIds, Timestamp, Tokens, Version, VpnNumber,
-    WallClock,
+    AnnouncedImport, Assertion, BucketMap, Checksum, ClientKey, ConfiguredKeys, Conflict,
+    ConsoleSessions, DrainPlan, EventId, JoinTokens, LeaseKey, LogTime, MemberId, Octets,
+    OwnershipMap, RecentEnds, Resumed, Session, Settings, Spaces, SubnetIds, Timestamp, Tokens,
+    Version, VpnNumber, WallClock,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -160,6 +160,8 @@ pub struct Globals {
     pub kerberos_faults: BTreeMap<Octets, Vec<crate::KerberosFault>>,
     /// The leases with an open conflict, each with the time at which it closes [AV-W4].
     pub open_conflicts: BTreeMap<LeaseKey, Timestamp>,
+    /// The devices that were replaced or have moved, each with the end of its promise [AV-Q16].
+    pub former_holders: BTreeMap<(LeaseKey, ClientKey), Timestamp>,
 }
 
 impl Globals {

@@ -23,9 +23,9 @@ pub(crate) mod scope;
 pub(crate) mod shared_mac;
 
 use crate::{
-    Boot, ClientKey, HardwareAddress, HostScope, KeyRange, LeaseKey, Octets, OptionValue,
-    OptionValue6, Prefix, Prefix6, ReservationKey, Subnet, VpnAddress, VpnNumber, VpnRange,
-    stable_hash_64,
+    Boot, ClientKey, HardwareAddress, HostScope, KeyRange, LeaseKey, NamedKeyRef, Octets,
+    OptionValue, OptionValue6, Prefix, Prefix6, ReservationKey, Subnet, VpnAddress, VpnNumber,
+    VpnRange, stable_hash_64,
 };
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, Ipv6Addr};
@@ -60,6 +60,8 @@ pub struct Host {
     pub classes: Box<[Box<str>]>,
     /// The client gets no address.
     pub is_blocked: bool,
+    /// A new device on the host's line takes over its IPv4 lease [AV-Q16].
+    pub allows_transfer: bool,
     /// A text for people.
     pub note: Box<str>,
     /// The groups that it belongs to, for synchronisations.
@@ -116,6 +118,7 @@ impl Host {
             lease_seconds: None,
             classes: Box::default(),
             is_blocked: false,
+            allows_transfer: false,
             note: Box::default(),
             labels: Box::default(),
             changed_index: 0,
@@ -211,10 +214,12 @@ pub enum HostKey<'a> {
     RelayId(&'a [u8]),
     /// The DUID.
     Duid(&'a [u8]),
+    /// A key that is derived from the message.
+    Named(NamedKeyRef<'a>),
 }
 
 /// The number of kinds of keys.
-const KINDS_LEN: usize = 7;
+const KINDS_LEN: usize = 8;
 
 impl<'a> HostKey<'a> {
     /// The key of a reservation. None for an expression.
@@ -228,6 +233,7 @@ impl<'a> HostKey<'a> {
             ReservationKey::SubscriberId(value) => HostKey::SubscriberId(octets(value)),
             ReservationKey::RelayId(value) => HostKey::RelayId(octets(value)),
             ReservationKey::Duid(value) => HostKey::Duid(octets(value)),
+            ReservationKey::Named(key) => HostKey::Named(key.borrowed()),
             ReservationKey::Matching(_) => return None,
         })
     }
@@ -237,7 +243,7 @@ impl<'a> HostKey<'a> {
         client.identifier().map(HostKey::ClientIdentifier)
     }
 
-    /// The kind of the key as a number, and its octets.
+    /// The kind of the key as a number, and its octets. Those of a named key are in several parts.
     fn parts(self) -> (usize, &'a [u8]) {
         match self {
             HostKey::ClientIdentifier(octets) => (0, octets),
@@ -247,13 +253,18 @@ impl<'a> HostKey<'a> {
             HostKey::SubscriberId(octets) => (4, octets),
             HostKey::RelayId(octets) => (5, octets),
             HostKey::Duid(octets) => (6, octets),
+            HostKey::Named(_) => (7, &[]),
         }
     }
 
     /// Other keys may have the same hash.
     pub fn hash(self) -> u64 {
         let (kind, octets) = self.parts();
-        stable_hash_64(octets.iter().copied()) ^ kind as u64
+        let hash = match self {
+            HostKey::Named(key) => stable_hash_64(key.bytes()),
+            _ => stable_hash_64(octets.iter().copied()),
+        };
+        hash ^ kind as u64
     }
 }
 

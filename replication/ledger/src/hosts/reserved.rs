@@ -100,7 +100,16 @@ impl<'a> Reserved<'a> {
     /// True if the holder of this binding is the client, or on its line as the stored option 82 has
     /// it.
     pub fn fits_holder(&self, binding: &Binding) -> bool {
-        self.names_holder(binding) || self.keys().iter().any(|key| is_line_of(key, binding))
+        self.names_holder(binding) || self.keys().iter().any(|key| key.is_line_of(binding))
+    }
+
+    /// True if a new device on the reserved line takes over the IPv4 lease [AV-Q16].
+    pub(crate) fn allows_transfer(&self) -> bool {
+        match self {
+            Reserved::Reservation(reservation) => reservation.allows_transfer,
+            Reserved::Reservation6(_) => false,
+            Reserved::Host(host) => host.allows_transfer,
+        }
     }
 
     /// True if the keys name one device. The key of a line may fit several devices, and a host may
@@ -120,11 +129,6 @@ pub(crate) fn names_holder(key: &ReservationKey, binding: &Binding) -> bool {
         ReservationKey::Duid(duid) => binding.ipv6().is_some_and(|lease| *lease.duid() == **duid),
         key => key.names_client(&binding.client, &binding.hardware),
     }
-}
-
-/// True if the key is in the option 82 that the binding has stored.
-fn is_line_of(key: &ReservationKey, binding: &Binding) -> bool {
-    key.relay_sub_option().is_some_and(|(code, id)| binding.relay_sub_option(code) == Some(id))
 }
 
 /// As [`Reserved::of`], for an IPv4 address.

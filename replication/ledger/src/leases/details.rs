@@ -1,6 +1,6 @@
 //! The part of a lease that differs between IPv4 and IPv6.
 
-use crate::{Details4, Details6, Octets, relay_sub_option};
+use crate::{Details4, Details6, Octets, RelaySource, relay_sub_option};
 
 /// An IPv6 promise lasts this much longer than its valid lifetime, because the client counts from
 /// the reception of the reply [AV-S5].
@@ -67,6 +67,21 @@ impl Details {
         match self {
             Details::V4(lease) => lease.vendor_class_identifier(),
             Details::V6(_) => &[],
+        }
+    }
+
+    /// The relay agent that last relayed a DHCPv4 request from another address than its giaddr.
+    pub fn relay_source(&self) -> Option<RelaySource> {
+        match self {
+            Details::V4(lease) => lease.relay_source(),
+            Details::V6(_) => None,
+        }
+    }
+
+    /// Sets [`Details::relay_source`]. IPv6 leases have none.
+    pub fn set_relay_source(&mut self, relay_source: Option<RelaySource>) {
+        if let Details::V4(lease) = self {
+            lease.set_relay_source(relay_source);
         }
     }
 

@@ -2,7 +2,8 @@
 
 use super::line::line_of;
 use crate::{
-    Bind, Binding, Details, HardwareAddress, JournalRecord, Line, Settings, VpnAddress, VpnNumber,
+    Bind, Binding, Details, HardwareAddress, JournalRecord, Line, Location, Settings, VpnAddress,
+    VpnNumber,
 };
 use std::net::Ipv4Addr;
 
@@ -15,6 +16,29 @@ pub struct Device<'a> {
     hardware: &'a HardwareAddress,
     line: Line<'a>,
     subscriber_id: Option<&'a [u8]>,
+}
+
+/// What is known about a client that may take over another client's lease.
+#[derive(Clone, Copy, Debug)]
+pub struct Successor<'a> {
+    /// Its device, if it has a MAC address and a line [AV-Q13].
+    pub device: Option<Device<'a>>,
+    /// Its location, if it is a DHCPv4 client [AV-Q16].
+    pub location: Option<Location<'a>>,
+}
+
+impl<'a> Successor<'a> {
+    fn of(hardware: &'a HardwareAddress, giaddr: Ipv4Addr, details: &'a Details) -> Self {
+        let location = Location { giaddr, information: details.relay_agent_information() };
+        let location = details.v6().is_none().then_some(location);
+        Successor { device: Device::of(hardware, giaddr, details), location }
+    }
+}
+
+impl<'a> From<Device<'a>> for Successor<'a> {
+    fn from(device: Device<'a>) -> Self {
+        Successor { device: Some(device), location: None }
+    }
 }
 
 impl<'a> Device<'a> {
@@ -54,7 +78,7 @@ impl<'a> Device<'a> {
 
 /// True if the lines differ at most in their relay agents, and these have addresses in one subnet.
 /// Relay agents that only share a pool may each have another subscriber on the same port.
-fn is_same_line(lines: [Line<'_>; 2], vpn: VpnNumber, settings: &Settings) -> bool {
+pub(super) fn is_same_line(lines: [Line<'_>; 2], vpn: VpnNumber, settings: &Settings) -> bool {
     let are_redundant = |ip, other| {
         settings.subnet_of(VpnAddress { vpn, ip }).is_some_and(|it| it.prefix.contains(other))
     };
@@ -78,14 +102,14 @@ impl Binding {
 }
 
 impl Bind {
-    pub(crate) fn device(&self) -> Option<Device<'_>> {
-        Device::of(&self.hardware, self.giaddr, &self.details)
+    pub(crate) fn successor(&self) -> Successor<'_> {
+        Successor::of(&self.hardware, self.giaddr, &self.details)
     }
 }
 
 impl JournalRecord {
-    pub(crate) fn device(&self) -> Option<Device<'_>> {
-        Device::of(&self.hardware, self.giaddr, &self.details)
+    pub(crate) fn successor(&self) -> Successor<'_> {
+        Successor::of(&self.hardware, self.giaddr, &self.details)
     }
 }
 

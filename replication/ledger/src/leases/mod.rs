@@ -14,6 +14,7 @@ pub(crate) mod holding;
 pub(crate) mod layout;
 pub(crate) mod limited_classes;
 pub(crate) mod line;
+pub(crate) mod line_address;
 pub(crate) mod ownership;
 pub(crate) mod past;
 pub(crate) mod recent_ends;

@@ -17,7 +17,7 @@
 //! - Removed members count until their authority is over.
 
 use crate::cluster::partner_down::{waits_for_unseen, waits_for_unseen_in};
-use crate::{Globals, KeyRange, MemberId, MemberRecord, Ownership, Timestamp, Version};
+use crate::{Globals, KeyRange, MemberId, MemberRecord, Ownership, Session, Timestamp, Version};
 
 /// True if this lost member cannot make promises without a quorum any more. Since its loss, the
 /// largest MCLT and the margin must have passed, with 1/1000 more for slow clocks.
@@ -34,6 +34,14 @@ pub fn authority_end(globals: &Globals, member: &MemberRecord) -> Option<Timesta
     // [AV-W3] The operator has stated that the member is switched off.
     let resumed = globals.resumed.as_ref().filter(|resumed| lost.index <= resumed.base_index);
     Some(resumed.map_or(end, |resumed| resumed.at.min(end)))
+}
+
+/// True if a lost server may still be renewing leases.
+pub(crate) fn lost_server_may_renew(globals: &Globals) -> bool {
+    globals.servers().any(|(id, server)| {
+        let has_served = server.session != Session(0) && !globals.draining.contains(&id);
+        has_served && server.lost.is_some() && !authority_over(globals, server)
+    })
 }
 
 /// True if every server has settled this log index or has no authority left. Always false while a

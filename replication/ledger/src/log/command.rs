@@ -321,7 +321,18 @@ pub enum Command {
         /// The faults. Empty if authentication works.
         faults: Vec<crate::KerberosFault>,
     },
-    /// Like `Bind`, for a lease that the same device has under another identity [AV-Q13].
+    /// Like `Release`, for a device that has moved to another address and did not answer a probe at
+    /// this one [AV-Q16].
+    ReleaseMoved {
+        /// The address that the device has left.
+        address: LeaseKey,
+        /// The client that has its lease.
+        client: ClientKey,
+        /// The log index at which the sender saw the binding changed last.
+        base_index: u64,
+    },
+    /// Like `Bind`, for a lease that the same device has under another identity [AV-Q13], or that
+    /// belongs to the client's line [AV-Q16].
     Transfer {
         /// The promise to the new identity.
         bind: Box<Bind>,
@@ -376,6 +387,7 @@ impl Command {
             }
             Command::Merge(merge) => Some(merge.record.address),
             Command::Release { address, .. }
+            | Command::ReleaseMoved { address, .. }
             | Command::Decline { address, .. }
             | Command::Reset { address }
             | Command::Revoke { address, .. }
@@ -389,6 +401,7 @@ impl Command {
     pub fn ended_address(&self) -> Option<LeaseKey> {
         match self {
             Command::Release { address, .. }
+            | Command::ReleaseMoved { address, .. }
             | Command::Decline { address, .. }
             | Command::Reset { address }
             | Command::Revoke { address, .. }

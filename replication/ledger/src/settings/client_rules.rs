@@ -1,6 +1,6 @@
 //! Settings for clients, where the RFCs leave the choice to the operator.
 
-use crate::{NameRules, Octets, OptionValue, Prefix, VpnNumber};
+use crate::{IdentifyBy4, NameRules, Octets, OptionValue, Prefix, VpnNumber};
 use std::net::Ipv4Addr;
 
 /// The clients that are served without option 53 (RFC 1534 section 2).
@@ -90,6 +90,8 @@ pub struct ClientRules {
     pub unrequested_options: Option<Octets>,
     /// A client that gets classless routes also gets routers and static routes.
     pub routers_with_routes: bool,
+    /// The identifier to which an address belongs [AV-Q16].
+    pub identify_by: IdentifyBy4,
 }
 
 impl Default for ClientRules {
@@ -115,6 +117,7 @@ impl Default for ClientRules {
             names: NameRules::default(),
             unrequested_options: None,
             routers_with_routes: false,
+            identify_by: IdentifyBy4::default(),
         }
     }
 }

@@ -6,6 +6,7 @@ pub(crate) mod conditionals;
 pub(crate) mod description;
 pub(crate) mod dns;
 pub(crate) mod leasequery;
+pub(crate) mod named_key;
 pub(crate) mod pools;
 pub(crate) mod reservations;
 pub(crate) mod revisions;

@@ -1,7 +1,10 @@
 //! Addresses that are reserved for single clients.
 
 use crate::hosts::reserved::names_holder;
-use crate::{Binding, Boot, ClientKey, Condition, HardwareAddress, Octets, OptionValue};
+use crate::{
+    Binding, Boot, ClientKey, Condition, HardwareAddress, Location, NamedKey, NamedKeyRef, Octets,
+    OptionValue,
+};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::net::Ipv4Addr;
@@ -25,6 +28,8 @@ pub enum ReservationKey {
     Matching(Octets),
     /// The DUID of a DHCPv6 client.
     Duid(Octets),
+    /// A key that is derived from the message, such as a switch and its port.
+    Named(Box<NamedKey>),
 }
 
 impl ReservationKey {
@@ -50,6 +55,26 @@ impl ReservationKey {
         }
     }
 
+    /// True if the key names the line whose relay agent sends these sub-options.
+    pub fn fits_line<'a>(&self, sub_option: impl Fn(u8) -> Option<&'a [u8]>) -> bool {
+        if let ReservationKey::Named(key) = self {
+            let [remote_id, circuit_id] =
+                [Location::REMOTE_ID, Location::CIRCUIT_ID].map(sub_option);
+            return NamedKeyRef::switch_port(remote_id, circuit_id) == Some(key.borrowed());
+        }
+        self.relay_sub_option().is_some_and(|(code, id)| sub_option(code) == Some(id))
+    }
+
+    /// True if the key is in the option 82 that the binding has stored.
+    pub fn is_line_of(&self, binding: &Binding) -> bool {
+        self.fits_line(|code| binding.relay_sub_option(code))
+    }
+
+    /// True if the key consists of identifiers that a relay agent adds.
+    pub fn names_line(&self) -> bool {
+        matches!(self, ReservationKey::Named(_)) || self.relay_sub_option().is_some()
+    }
+
     /// True if the key is the client identifier or the hardware address of this client. Other keys
     /// depend on the relay agent or on a message, so they may fit several clients.
     pub fn names_client(&self, client: &ClientKey, hardware: &HardwareAddress) -> bool {
@@ -63,6 +88,7 @@ impl ReservationKey {
             | ReservationKey::SubscriberId(_)
             | ReservationKey::RelayId(_)
             | ReservationKey::Duid(_)
+            | ReservationKey::Named(_)
             | ReservationKey::Matching(_) => false,
         }
     }
@@ -78,6 +104,7 @@ impl fmt::Display for ReservationKey {
             ReservationKey::SubscriberId(octets) => write!(f, "subscriber-id {octets}"),
             ReservationKey::RelayId(octets) => write!(f, "relay-id {octets}"),
             ReservationKey::Duid(octets) => write!(f, "duid {octets}"),
+            ReservationKey::Named(key) => key.fmt(f),
             ReservationKey::Matching(text) => {
                 write!(f, "match {}", String::from_utf8_lossy(text))
             }
@@ -101,6 +128,8 @@ pub struct Reservation {
     pub boot: Boot,
     /// The condition of a [`ReservationKey::Matching`]. None for other keys.
     pub condition: Option<Box<Condition>>,
+    /// A new device on the line takes over the lease [AV-Q16].
+    pub allows_transfer: bool,
 }
 
 impl Reservation {
@@ -113,6 +142,7 @@ impl Reservation {
             options: Vec::new(),
             boot: Boot::default(),
             condition: None,
+            allows_transfer: false,
         }
     }
 

@@ -106,6 +106,10 @@ fn compare(table: &impl LedgerView, model: &ReferenceTable, random: &mut Draws) 
     assert!(table.bindings_of_remote_id(&remote_id).is_sorted_by_key(newest_first));
     assert!(table.bindings_from(address).eq(model.bindings_from(address)));
     let circuit_id = [random.below(9) as u8];
+    assert_eq!(
+        sorted(table.committed_with_sub_option(1, &circuit_id).map(|b| b.address).collect()),
+        sorted(model.committed_with_sub_option(1, &circuit_id).map(|b| b.address).collect()),
+    );
     let relay = Ipv4Addr::from(random.below(2) as u32);
     for line in [
         Line::CircuitOfRemote(&remote_id, &circuit_id),

@@ -66,6 +66,14 @@ impl LedgerView for ReferenceTable {
         self.newest_first(move |b| b.relay_sub_option(2) == Some(remote_id))
     }
 
+    fn committed_with_sub_option<'a>(
+        &'a self,
+        code: u8,
+        value: &'a [u8],
+    ) -> impl Iterator<Item = &'a Binding> + 'a {
+        self.newest_first(move |binding| binding.relay_sub_option(code) == Some(value))
+    }
+
     fn bindings_of_duid<'a>(&'a self, duid: &'a [u8]) -> impl Iterator<Item = &'a Binding> + 'a {
         self.newest_first(move |b| b.ipv6().is_some_and(|lease| *lease.duid() == *duid))
     }

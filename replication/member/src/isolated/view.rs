@@ -191,6 +191,14 @@ impl<V: LedgerView> LedgerView for JournalView<'_, V> {
         self.by_key(self.applied.bindings_of_remote_id(remote_id), Key::RemoteId(remote_id))
     }
 
+    fn committed_with_sub_option<'a>(
+        &'a self,
+        code: u8,
+        value: &'a [u8],
+    ) -> impl Iterator<Item = &'a Binding> + 'a {
+        self.applied.committed_with_sub_option(code, value)
+    }
+
     fn bindings_of_duid<'a>(&'a self, duid: &'a [u8]) -> impl Iterator<Item = &'a Binding> + 'a {
         self.by_key(self.applied.bindings_of_duid(duid), Key::Duid(duid))
     }

@@ -95,6 +95,7 @@ pub(crate) fn who_proposes(command: &Command) -> Proposes {
     match command {
         Command::Bind(_)
         | Command::Release { .. }
+        | Command::ReleaseMoved { .. }
         | Command::Decline { .. }
         | Command::Reset { .. }
         | Command::Revoke { .. }

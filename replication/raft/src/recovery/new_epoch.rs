@@ -390,6 +390,7 @@ fn named_after(log: &dyn LogStore, index: u64) -> Result<BTreeSet<LeaseKey>, Rep
                 }
                 Command::Merge(merge) => named.extend([merge.record.address]),
                 Command::Release { address, .. }
+                | Command::ReleaseMoved { address, .. }
                 | Command::Decline { address, .. }
                 | Command::Reset { address }
                 | Command::Revoke { address, .. }

@@ -321,12 +321,14 @@ fn process<P: LeaseBackend>(
         Intent::Promise { command, ack, pending } => {
             let (held, left_out) = output.pending.acks.hold(&ack);
             count_omitted(message, left_out, counters);
+            let is_transfer = matches!(command, Command::Transfer { .. });
             output.commands.push(command);
             output.pending.lines.extend(line(ack.message_type(), ack.yiaddr()));
             output.pending.outcomes.push(PendingOutcome::Ack {
                 pending,
                 ack: held,
                 from: datagram.local,
+                is_transfer,
                 request: KeptDatagram::new(datagram, &mut output.pending.requests),
                 ack_to: to(ack.message_type(), ack.yiaddr(), ack.is_always_broadcast()),
                 nak_to: to(Some(MessageType::Nak), Ipv4Addr::UNSPECIFIED, false),

@@ -1,6 +1,7 @@
 //! Turns the outcomes of a batch's commands into DHCPACKs and DHCPNAKs.
 
 use crate::backend::LeaseBackend;
+use crate::metrics::count_transfer;
 use crate::packets::local_address::LocalAddress;
 use crate::packets::outbox::Outbox;
 use crate::packets::receive::Dispatcher;
@@ -57,6 +58,7 @@ pub(crate) enum PendingOutcome {
         /// The lease that ends if a DHCPNAK is sent instead.
         revocation: Option<Revocation>,
         from: Option<LocalAddress>,
+        is_transfer: bool,
         /// It is in [`Pending::requests`]. `None` if this is not its first decision.
         request: Option<KeptDatagram<Dhcp4>>,
     },
@@ -144,6 +146,9 @@ fn add_reply<E>(
     let start = outbox.octets.len();
     let (to, message_type, result) = match answer(pending, outcome, ack, &mut outbox.octets) {
         Answer::Ack => {
+            if matches!(pending_outcome, PendingOutcome::Ack { is_transfer: true, .. }) {
+                count_transfer();
+            }
             let message_type = pending.reply_type();
             let result = CommandResult::Acknowledged(message_type, pending.address.ip);
             (ack_to, message_type, result)

@@ -16,6 +16,12 @@ pub(crate) fn to_report<V: LedgerView>(
     let lease = context.view.binding(claim.address)?;
     let may_be_delayed = (lease.held_since.in_log())
         .is_some_and(|transfer| context.now < transfer.plus_millis(DELAYED_RENEWAL_MILLIS));
-    // [AV-Q13] A forged MAC address on another line must not suspend the transfers of a device.
-    (cause == Displacement::Resumption || !may_be_delayed && is_at_place(lease)).then_some(cause)
+    let is_reported = match cause {
+        Displacement::Resumption => true,
+        // [AV-Q13] A forged MAC address on another line must not suspend the transfers of a device.
+        Displacement::Transfer { .. } => !may_be_delayed && is_at_place(lease),
+        // [AV-Q16] The device may have moved, so its line proves nothing.
+        Displacement::Replacement { .. } => !may_be_delayed,
+    };
+    is_reported.then_some(cause)
 }

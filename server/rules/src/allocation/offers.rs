@@ -19,7 +19,8 @@ use crate::limits::{OFFER_SECONDS, OFFERS_MAX, OFFERS_PER_CIRCUIT_MAX};
 use crate::sightings::Sightings;
 use crate::v6::{Infrastructure, Reconfigures};
 use replication_ledger::{
-    ClientKey, LedgerView, Reserved, Timestamp, VpnAddress, VpnNumber, VpnRange, stable_hash_64,
+    Binding, ClientKey, LedgerView, Reserved, Timestamp, VpnAddress, VpnNumber, VpnRange,
+    stable_hash_64,
 };
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, VecDeque};
@@ -98,6 +99,8 @@ struct Offer {
     /// The offer after this one on its circuit.
     newer: Option<VpnAddress>,
     probe: ProbeState,
+    /// For a transfer, the [`Binding::changed_index`] of the lease when its probe began.
+    transfer_index: Option<u64>,
     /// Identifies the reservation that the address had when it was offered; 0 for none.
     reservation: u64,
     /// If its lease has been proposed, the time by which that is committed or given up.
@@ -375,6 +378,23 @@ impl Offers {
         }
     }
 
+    /// Records that the offer of this lease's address is a transfer. A probe says nothing about a
+    /// holder that has been heard since, so it is then repeated [AV-Q13].
+    pub(crate) fn note_transfer(&mut self, lease: &Binding) {
+        if let Some(offer) = self.by_address.get_mut(&lease.address)
+            && offer.transfer_index != Some(lease.changed_index)
+            && offer.probe != ProbeState::UnderWay
+        {
+            (offer.transfer_index, offer.probe) = (Some(lease.changed_index), ProbeState::NotMade);
+        }
+    }
+
+    /// True if the transfer of this lease was offered, and the lease has not changed since.
+    pub(crate) fn offers_transfer_of(&self, lease: &Binding) -> bool {
+        let offer = self.by_address.get(&lease.address);
+        offer.is_some_and(|offer| offer.transfer_index == Some(lease.changed_index))
+    }
+
     /// Records that the lease of an offered address is being proposed.
     // [O-08] It counts for its circuit until the outcome is known, even if the offer is dropped.
     pub(crate) fn accept(&mut self, address: VpnAddress, now: Timestamp) {
@@ -467,6 +487,7 @@ impl Offers {
             older,
             newer: None,
             probe: ProbeState::NotMade,
+            transfer_index: None,
             reservation: 0,
             accepted_until: None,
         };

@@ -2,7 +2,9 @@
 
 use crate::network_index::NetworkIndex;
 use crate::v4::parsed_message::RelayOptions;
-use replication_ledger::{Binding, ClientKey, HardwareAddress, Host, HostKey, HostTable, Settings};
+use replication_ledger::{
+    Binding, ClientKey, HardwareAddress, Host, HostKey, HostTable, NamedKeyRef, Settings,
+};
 use server_wire::SubOptionCode;
 
 /// Returns the keys by which a host may name a client, the most important one first.
@@ -11,10 +13,11 @@ pub(crate) fn host_keys<'a>(
     client: &'a ClientKey,
     hardware: &'a HardwareAddress,
     relay: &RelayOptions<'a>,
-) -> [Option<HostKey<'a>>; 6] {
+) -> [Option<HostKey<'a>>; 7] {
     [
         HostKey::of_client(client),
         Some(HostKey::Hardware(hardware)),
+        NamedKeyRef::switch_port(relay.remote_id, relay.circuit_id).map(HostKey::Named),
         relay.circuit_id.map(HostKey::CircuitId),
         relay.remote_id.map(HostKey::RemoteId),
         relay.subscriber_id.map(HostKey::SubscriberId),
@@ -27,10 +30,11 @@ pub(crate) fn host_keys6<'a>(
     duid: Option<&'a [u8]>,
     hardware: &'a HardwareAddress,
     [interface_id, remote_id, subscriber_id, relay_id]: [Option<&'a [u8]>; 4],
-) -> [Option<HostKey<'a>>; 6] {
+) -> [Option<HostKey<'a>>; 7] {
     [
         duid.map(HostKey::Duid),
         (!hardware.octets().is_empty()).then_some(HostKey::Hardware(hardware)),
+        NamedKeyRef::switch_port(remote_id, interface_id).map(HostKey::Named),
         interface_id.map(HostKey::CircuitId),
         remote_id.map(HostKey::RemoteId),
         subscriber_id.map(HostKey::SubscriberId),

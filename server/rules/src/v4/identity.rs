@@ -6,7 +6,7 @@ use crate::v4::parsed_message::{ParsedMessage, RelayOptions};
 use crate::v4::request::Request;
 use crate::v4::subnet_selection;
 use replication_ledger::{
-    BindingState, ClientKey, LedgerView, Reservation, ReservationKey, bucket_of,
+    BindingState, ClientKey, LedgerView, NamedKeyRef, Reservation, ReservationKey, bucket_of,
 };
 use server_wire::Message;
 
@@ -74,6 +74,9 @@ pub(crate) fn is_meant(
         ReservationKey::RemoteId(reserved) => relay.remote_id == Some(&reserved[..]),
         ReservationKey::SubscriberId(reserved) => relay.subscriber_id == Some(&reserved[..]),
         ReservationKey::RelayId(reserved) => relay.relay_id == Some(&reserved[..]),
+        ReservationKey::Named(reserved) => {
+            NamedKeyRef::switch_port(relay.remote_id, relay.circuit_id) == Some(reserved.borrowed())
+        }
         ReservationKey::Duid(_) => false,
         ReservationKey::Matching(_) => matches(reservation, request),
     }

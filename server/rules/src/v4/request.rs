@@ -5,8 +5,11 @@ use crate::policy::classes::ExpressionInputs;
 use crate::policy::given_names::GivenNames;
 use crate::v4::parsed_message::RelayOptions;
 use crate::why::drop_reason::DropReason;
-use replication_ledger::{ClientKey, DraftNumbers, HardwareAddress, Host, VpnNumber};
+use replication_ledger::{
+    ClientKey, DraftNumbers, HardwareAddress, Host, Location, MemberId, VpnNumber,
+};
 use server_wire::{Message, MessageType, Op};
+use std::net::Ipv4Addr;
 
 /// A message of a client, with the values that are needed often.
 #[derive(Debug)]
@@ -18,6 +21,8 @@ pub(crate) struct Request<'m> {
     pub(crate) arrival: Arrival,
     /// The VPN that the message names. `None` if it is not configured.
     pub(crate) vpn: Option<VpnNumber>,
+    /// The server that should answer in place of the owner of the client's bucket.
+    pub(crate) preferred_server: Option<MemberId>,
     /// The host of this client. It is known after its link.
     pub(crate) host: Option<&'m Host>,
     /// True if an address on the client's link is reserved for it.
@@ -28,7 +33,17 @@ pub(crate) struct Request<'m> {
     pub(crate) inputs: ExpressionInputs<'m>,
 }
 
-impl Request<'_> {
+impl<'m> Request<'m> {
+    /// Returns where the client is connected, according to this message.
+    pub(crate) fn location(&self) -> Location<'m> {
+        Location { giaddr: self.message.header.giaddr, information: self.relay.raw }
+    }
+
+    /// Returns the server that option 54 names. Some clients send 0.0.0.0 to name none.
+    pub(crate) fn named_server(&self) -> Option<Ipv4Addr> {
+        self.message.server_identifier().filter(|named| !named.is_unspecified())
+    }
+
     /// True if the operator has blocked this client.
     pub(crate) fn is_blocked(&self) -> bool {
         self.host.is_some_and(|host| host.is_blocked)

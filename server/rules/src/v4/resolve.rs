@@ -28,6 +28,7 @@ impl<'m> Request<'m> {
             relay,
             arrival,
             vpn,
+            preferred_server: None,
             host: None,
             has_reservation: false,
             given_names: None,

@@ -20,8 +20,9 @@ pub(crate) fn answers<V: LedgerView>(
     context: &DecisionContext<'_, V>,
 ) -> bool {
     let message = request.message;
+    let responsible = || request.preferred_server.or_else(|| owner(message, context));
     message.header.secs >= context.settings().takeover_secs
-        || !owner(message, context).is_some_and(|owner| context.leaves_to(owner))
+        || !responsible().is_some_and(|owner| context.leaves_to(owner))
         || reaches_one_server(request, context)
 }
 

@@ -94,7 +94,7 @@ impl<'m> Request<'m> {
     }
 
     /// Returns the keys by which the operator may name the client, the most important one first.
-    fn host_keys(&self) -> [Option<HostKey<'_>>; 6] {
+    fn host_keys(&self) -> [Option<HostKey<'_>>; 7] {
         let parsed = self.parsed;
         let line =
             [parsed.interface_id(), parsed.remote_id(), parsed.subscriber_id, parsed.relay_id()];

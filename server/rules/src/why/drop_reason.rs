@@ -147,10 +147,12 @@ table! {
     // No address for this client.
     "reservation_in_use": Routine,
         "The client did not get its reserved address or prefix, because it is leased to another \
-         client or was declined. A new client identifier, DUID or IAID takes over the lease only \
-         from the same MAC address on the same subscriber line, only with a quorum, and not while \
-         `leasehold lease conflicts` shows an open conflict for it. Wait for the lease to expire. \
-         If the old device is gone, run `leasehold lease release ADDRESS --now`.";
+         client or was declined. A new client identifier, DUID or IAID takes over the lease from \
+         the same MAC address on the same subscriber line. A new device does so only with \
+         `transfer` or `clients.identify_by`, and not while another server is unreachable. Both \
+         need a quorum, an IPv4 address that does not answer a ping, and no open conflict in \
+         `leasehold lease conflicts`. Otherwise, wait for the lease to expire. If the old device \
+         is gone and its address does not answer, run `leasehold lease release ADDRESS --now`.";
     "reservation_on_other_link": Routine,
         "The client did not get its reserved prefix, because it is still leased on another link. \
          The prefix moves immediately only if the subscriber ID or remote ID is unchanged, and \
@@ -323,12 +325,14 @@ table! {
     NotFromClient => "not_from_client": Deliberate,
         "A release or decline message for this client's address was ignored, because the message \
          came from a subscriber line or source address that does not match the lease. If the \
-         client has moved, it will get a new address on its next request.";
+         client has moved, it will get a new address on its next request. If a BNG sends releases \
+         from another address than its other messages, add it to `clients.permitted_relays`.";
     "held_by_another": FailureInSearch,
         "The address is leased to another client; `leasehold lease show ADDRESS` identifies that \
          client. If this client was sent a DHCPNAK, it will request a new address. If the address \
-         is reserved for this client and the other client has left the network, run `leasehold \
-         lease release ADDRESS --now`.";
+         is reserved for this client, and the other client has left the network and does not \
+         answer a ping, run `leasehold lease release ADDRESS --now`. With `transfer`, the address \
+         passes on by itself, unless it answers, has an open conflict, or a server is unreachable.";
     "not_yet_free": FailureInSearch,
         "The address was recently leased to another client. Either that client may still be using \
          it, or some servers have not yet confirmed that the lease has ended. `leasehold lease \
@@ -359,6 +363,10 @@ table! {
     "an address of its own waits for the client": Routine,
         "A different address is reserved for this client. The client was sent a DHCPNAK and will \
          request the reserved address. No action is needed.";
+    "the address belongs to another subscriber line": Routine,
+        "The client has moved to another port or line, and `clients.identify_by` keeps its old \
+         address on the old one. The client was sent a DHCPNAK and will request a new address. No \
+         action is needed.";
     "the address is not on this network": Routine,
         "The client requested an address from another network, most likely because it has moved. \
          The client was sent a DHCPNAK and will request a new address. No action is needed.";
@@ -379,10 +387,10 @@ table! {
          a cluster member. The client was sent a DHCPNAK and will request a new address. No action \
          is needed.";
     "another client has the address": Routine,
-        "The client tried to renew its lease, but the address is now leased to another client. The \
-         address was reassigned after an operator ran `leasehold cluster resume`, which frees the \
-         addresses that are withheld while a server is unreachable. The client was sent a DHCPNAK \
-         and will request a new address. No action is needed.";
+        "The client asked for an address that is now leased to another client. The lease may have \
+         been transferred to a new device or client identifier, or reassigned after it expired or \
+         after `leasehold cluster resume`. The client was sent a DHCPNAK and will request a new \
+         address. No action is needed.";
     "the server of the offer does not answer": Routine,
         "The client accepted an offer from a server that has since stopped serving clients. This \
          server sent a DHCPNAK on that server's behalf, so the client will start over with a \

@@ -151,8 +151,8 @@ fn bad_rules_are_refused_with_line_key_and_reason() {
         "[[subnet]]\nprefix = \"10.0.0.0/24\"\nclients = { short_messages = true }",
         &[
             "n.toml:3: subnet[0].clients.short_messages: unknown key; valid keys: addresses_per_circuit_id, addresses_per_mac, addresses_per_remote_id, always_broadcast, authoritative, \
-         auto_configure, bootp, dns, fqdn, ignore_client_id, known_only, name_suffix, \
-         ping_check, rapid_commit, rates, routers_with_routes, unrequested_options",
+         auto_configure, bootp, dns, fqdn, identify_by, ignore_client_id, known_only, \
+         name_suffix, ping_check, rapid_commit, rates, routers_with_routes, unrequested_options",
         ],
     );
     check(

@@ -26,7 +26,7 @@ pub(super) fn read(item: &ConfigValue<'_>, known: &Definitions6) -> Option<Reser
     if keys.len() != 1 {
         item.fail(format!(
             "the reservation has {} client identifiers; specify exactly one of mac, duid, \
-             circuit-id, remote-id, subscriber-id or relay-id",
+             circuit-id, remote-id, subscriber-id, relay-id or key",
             keys.len()
         ));
     }

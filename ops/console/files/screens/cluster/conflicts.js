@@ -30,6 +30,7 @@ const CAUSES = {
   merge: "Assigned by two servers",
   resume: "Assigned after resuming service",
   shared_mac: "Shared MAC address",
+  replaced: "Replaced device still running",
 };
 
 /** @param {Conflict} conflict */

@@ -21,6 +21,7 @@ const GROUPS = {
     "remote-id",
     "subscriber-id",
     "relay-id",
+    "key",
     "subnet",
     "subnet6",
     "vpn",
@@ -46,6 +47,7 @@ const ATTRIBUTES = {
   "remote-id": RELAY_OPTION,
   "subscriber-id": RELAY_OPTION,
   "relay-id": RELAY_OPTION,
+  key: { hint: "switch-port=REMOTE-ID,CIRCUIT-ID, one per line." },
   subnet: SUBNET,
   subnet6: SUBNET,
   vpn: { placeholder: "Global" },
@@ -114,6 +116,10 @@ export class HostFields {
       name: "blocked",
       checked: host.blocked,
     });
+    const transfer = checkbox("Transfer the IPv4 lease to any new device on this port or line", {
+      name: "transfer",
+      checked: host.transfer,
+    });
     // A token with a label must restrict its reservations to a subnet.
     const showMatching = Boolean(session.label) || hasValues(GROUPS.matching);
     return [
@@ -121,7 +127,10 @@ export class HostFields {
       card(
         { title: "More settings" },
         group("DUID and delegated prefix", GROUPS.dhcp6),
-        group("Other identifiers, subnet and VPN", GROUPS.matching, showMatching),
+        section("Other identifiers, subnet and VPN", showMatching, [
+          grid(GROUPS.matching),
+          transfer,
+        ]),
         group("Hostname, lease times and classes", GROUPS.assignment),
         section(
           SETTINGS.options.label,
@@ -154,6 +163,7 @@ export class HostFields {
       ...withIpv6(edited, { options: this.#options6.read(data, initial.ipv6?.options) }),
       options: this.#options4.read(data, initial.options),
       blocked: data.has("blocked"),
+      transfer: data.has("transfer") || undefined,
     };
   }
 }

@@ -66,6 +66,8 @@ export const SETTINGS = {
   options6: ipv6("options", "DHCPv6 options"),
   subnet6: ipv6("subnet", "IPv6 subnet"),
   lease6: ipv6("lease", "IPv6 valid lifetime"),
+  key: main("key", "Named key", "lines"),
+  transfer: main("transfer", "Transfer to a new device"),
 };
 
 /** @param {unknown} value */

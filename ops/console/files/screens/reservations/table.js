@@ -29,6 +29,7 @@ const IDENTIFIERS = /** @type {const} */ ([
   "remote-id",
   "subscriber-id",
   "relay-id",
+  "key",
 ]);
 
 /** @param {Host} host */

@@ -57,10 +57,13 @@ impl<T: LedgerTable> Applying<'_, T> {
         let Some(known) = self.table.binding(address) else { return };
         let Some(identity) = EarlierIdentity::of(&*self.table, arrived, known) else { return };
         let committed_until = known.promised_until();
+        let is_other_device = known.hardware != arrived.record.hardware;
         if identity == EarlierIdentity::IsBack {
-            return self.keep_for_earlier_identity(address, committed_until);
+            let replaced = is_other_device.then(|| known.client.clone());
+            return self.keep_for_earlier_identity(address, committed_until, replaced);
         }
-        self.keep_for_earlier_identity(address, arrived.until);
+        let replaced = is_other_device.then(|| arrived.record.client.clone());
+        self.keep_for_earlier_identity(address, arrived.until, replaced);
         let both_run = committed_until.min(arrived.until) > self.now && !arrived.is_over;
         if identity == EarlierIdentity::StillRuns && both_run {
             self.keep_conflict(arrived, true);

@@ -5,6 +5,7 @@ use crate::allocation::quota::{DefaultLimit, Limit, Quota, has, is_reached};
 use crate::context::DecisionContext;
 use crate::records::recent;
 use crate::v4::allocation::allocator::Choice;
+use crate::v4::allocation::line_leases;
 use crate::v4::parsed_message::RelayOptions;
 use crate::v4::request::Request;
 use crate::v4::subnet_selection::{self, Link};
@@ -100,7 +101,7 @@ pub(super) fn check_mac_and_line<V: LedgerView>(
     offers: &Offers,
 ) -> Result<(), DropReason> {
     let (quota, rules, vpn) = (quota(request, context), &subnet.clients, subnet.vpn.number());
-    if is_mac_full(subnet, &quota) {
+    if is_mac_full(subnet, request, &quota) {
         return Err(DropReason::HardwareLimit);
     }
     let of_class = |max: fn(&Class) -> Option<u32>| {
@@ -139,11 +140,19 @@ pub(super) fn check_mac_and_line<V: LedgerView>(
     }
 }
 
-fn is_mac_full<V: LedgerView>(subnet: &Subnet, quota: &Quota<'_, '_, V>) -> bool {
+fn is_mac_full<V: LedgerView>(
+    subnet: &Subnet,
+    request: &Request<'_>,
+    quota: &Quota<'_, '_, V>,
+) -> bool {
     let default = subnet.clients.has_default_mac_limit.then_some(DefaultLimit::Hardware);
     let limit = Limit { max: subnet.clients.addresses_per_mac_max, default };
     let subnets =
         || subnet_selection::link_of(subnet, quota.context).into_iter().flat_map(Link::subnets);
-    let is_on_link = |lease: &Binding| subnets().any(|it| it.range().contains(lease.address));
+    let is_on_link = |lease: &Binding| {
+        subnets().any(|it| it.range().contains(lease.address))
+            // [AV-Q16] The addresses that a device leaves behind belong to their lines.
+            && !line_leases::is_of_other_line(lease, request.location(), quota.context)
+    };
     quota.is_mac_full(limit, is_on_link, || subnets().flat_map(Subnet::pool_ranges))
 }

@@ -5,7 +5,7 @@ use crate::allocation::offers::Offers;
 use crate::context::DecisionContext;
 use crate::records::recent;
 use crate::v4::allocation::pools::{Pool, permitted};
-use crate::v4::allocation::{admission, infrastructure};
+use crate::v4::allocation::{admission, infrastructure, line_leases};
 use crate::v4::identity;
 use crate::v4::parsed_message::RelayOptions;
 use crate::v4::request::Request;
@@ -43,6 +43,7 @@ pub(crate) fn choose<'a, V: LedgerView>(
     search
         .reserved(offers)
         .or_else(|| search.bound(offers, |state| state == BindingState::Active))
+        .or_else(|| search.last_of_line(offers))
         .or_else(|| search.bound(offers, |state| state != BindingState::Active))
         .or_else(|| search.offered(offers))
         .or_else(|| search.usable(request.message.requested_ip_address()?, offers))
@@ -160,6 +161,12 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         usable.max_by_key(|(cltt, _)| *cltt).map(|(_, choice)| choice)
     }
 
+    /// Returns the free address that the client's line had last [AV-Q16].
+    fn last_of_line(&self, offers: &Offers) -> Option<Choice<'a>> {
+        let last = line_leases::last_free(self.request, self.link, self.context)?;
+        self.usable(last.address.ip, offers)
+    }
+
     fn offered(&self, offers: &Offers) -> Option<Choice<'a>> {
         let offered = offers.offered_to(self.link.vpn, &self.request.client, self.context.now)?;
         self.usable(offered.ip, offers)
@@ -175,6 +182,16 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         let key = reservation.and_then(|r| r.key_of(&request.client, &request.hardware));
         may_bind(view, me.id, address, &request.client, key).ok()?;
         if !view.may_offer(Claim::ipv4(address, &request.client, None), now) {
+            return None;
+        }
+        let stays_behind = |record: &Binding| {
+            record.client == request.client
+                && line_leases::is_of_other_line(record, request.location(), self.context)
+        };
+        if reservation.is_none()
+            && self.context.index.has_line_addresses()
+            && view.binding(address).is_some_and(stays_behind)
+        {
             return None;
         }
         let is_unfit = offers.was_declined(address, &request.client, now)

@@ -5,6 +5,7 @@ pub(crate) mod adoption;
 pub(crate) mod allocator;
 pub(crate) mod infrastructure;
 pub(crate) mod left_address;
+pub(crate) mod line_leases;
 pub(crate) mod no_address;
 pub(crate) mod pools;
 pub(crate) mod probe;

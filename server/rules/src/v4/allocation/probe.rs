@@ -95,7 +95,7 @@ fn is_in_doubt<V: LedgerView>(address: VpnAddress, context: &DecisionContext<'_,
     context.globals().was_vacated(address) || context.globals().resumed_now().is_some()
 }
 
-/// Records that a host answered at the address. From now on, the address is offered to nobody. The
+/// Records that a host answered at the address. From now on, no new client is offered it. The
 /// returned commands put it into quarantine, and belong into one proposal.
 ///
 /// If a client has a lease of the address, that client answered and keeps it. Its host may have
@@ -106,10 +106,16 @@ pub fn quarantine<V: LedgerView>(
     offers: &mut Offers,
 ) -> Vec<Command> {
     let stranger = ClientKey::stranger_at(address);
-    // The address is kept until the ledger has the commands.
-    offers.insert(address, &stranger, CircuitKey::NONE, context.now);
+    let lease = context.view.binding(address).filter(|lease| lease.state == BindingState::Active);
+    // The address is kept for its holder, or else until the ledger has the commands.
+    offers.insert(
+        address,
+        lease.map_or(&stranger, |lease| &lease.client),
+        CircuitKey::NONE,
+        context.now,
+    );
     offers.note_reservation(address, context.view);
-    if context.view.binding(address).is_some_and(|b| b.state == BindingState::Active) {
+    if lease.is_some() {
         return Vec::new();
     }
     let quarantine_seconds = quarantine_seconds(address, context);

@@ -1,24 +1,26 @@
-//! Finds the lease that a DHCPv4 client takes over from its earlier client identifier [AV-Q13].
+//! Finds the lease that a DHCPv4 client takes over from its earlier client identifier [AV-Q13], or
+//! from the device that it replaces [AV-Q16].
 
 use crate::allocation::free_search::is_available;
 use crate::allocation::offers::{Offers, ProbeState};
 use crate::allocation::transfer::transferable;
 use crate::context::DecisionContext;
 use crate::intent::Intent;
-use crate::v4::allocation::admission;
 use crate::v4::allocation::allocator::{self, Choice};
+use crate::v4::allocation::{admission, line_leases};
 use crate::v4::request::Request;
 use crate::v4::subnet_selection::Link;
 use replication_ledger::{
-    Binding, BindingState, Claim, Command, Device, LedgerView, Line, VpnAddress, VpnNumber,
+    Binding, BindingState, Claim, Command, Device, LedgerView, Line, Successor, VpnAddress,
+    VpnNumber,
 };
 use std::net::Ipv4Addr;
 
-/// An address that the client's device has under another client identifier.
+/// An address that the client's device or line has under another client identifier.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Transfer<'a> {
     pub(crate) choice: Choice<'a>,
-    earlier: &'a Binding,
+    pub(crate) earlier: &'a Binding,
 }
 
 impl<'a> Transfer<'a> {
@@ -35,6 +37,28 @@ impl<'a> Transfer<'a> {
             .filter(|it| it.choice.reservation.is_some())
             .find(|it| is_available(it.choice.address, &request.client, context, offers))?;
         allocator::reserved(request, link, relay, context, offers).is_none().then_some(transfer)
+    }
+
+    /// Returns the transfer of the pool address that belongs to the client's line, unless the client
+    /// has an address of its own.
+    pub(crate) fn of_line<V: LedgerView>(
+        request: &Request<'a>,
+        link: Link<'a>,
+        context: &DecisionContext<'a, V>,
+        offers: &Offers,
+    ) -> Option<Transfer<'a>> {
+        // Of several devices, the one that has been silent for longest is most likely gone.
+        let transfer = line_leases::of_line(request, link, context)
+            .into_iter()
+            .filter_map(|record| Transfer::at(record.address.ip, request, link, context))
+            .filter(|transfer| transfer.choice.reservation.is_none())
+            .filter(|transfer| {
+                is_available(transfer.choice.address, &request.client, context, offers)
+            })
+            .min_by_key(|transfer| (transfer.earlier.cltt, transfer.earlier.address))?;
+        let has_own = allocator::held(request, link, context, offers).is_some()
+            || allocator::reserved(request, link, &request.relay, context, offers).is_some();
+        (!has_own).then_some(transfer)
     }
 
     /// Returns the transfer of the device's oldest lease, if its MAC address or line is at its limit.
@@ -70,7 +94,8 @@ impl<'a> Transfer<'a> {
         let is_offered = !context.view.is_free(address)
             && offers.client_of(address, context.now) == Some(&request.client)
             && (offers.probe_of(address) == ProbeState::Done || address.vpn != VpnNumber::GLOBAL);
-        is_offered.then(|| Transfer::at(address.ip, request, link, context))?
+        let transfer = is_offered.then(|| Transfer::at(address.ip, request, link, context))??;
+        offers.offers_transfer_of(transfer.earlier).then_some(transfer)
     }
 
     fn at<V: LedgerView>(
@@ -79,11 +104,11 @@ impl<'a> Transfer<'a> {
         link: Link<'a>,
         context: &DecisionContext<'a, V>,
     ) -> Option<Transfer<'a>> {
-        let device = device(request)?;
+        let successor = Successor { device: device(request), location: Some(request.location()) };
         let choice = allocator::configured(ip, request, link, &request.relay)?;
         let key = choice.reservation.and_then(|it| it.key_of(&request.client, &request.hardware));
         let claim = Claim::ipv4(choice.address, &request.client, key);
-        let earlier = transferable(claim, device, context)?;
+        let earlier = transferable(claim, successor, context)?;
         let is_admitted = !admission::is_class_full(request, Some(earlier), context);
         is_admitted.then_some(Transfer { choice, earlier })
     }
@@ -105,14 +130,16 @@ pub(crate) fn with_transfer<'m>(intent: Intent<'m>, transfer: Option<Transfer<'_
     Intent::Promise { command, ack, pending }
 }
 
-/// True if another client identifier with the client's MAC address may have taken over the address.
+/// True if another client identifier with the client's MAC address, or a replacement for its device,
+/// may have taken over the address.
 pub(crate) fn is_superseded<V: LedgerView>(
     address: VpnAddress,
     request: &Request<'_>,
     context: &DecisionContext<'_, V>,
 ) -> bool {
     let lease = context.view.binding(address).filter(|it| it.state == BindingState::Active);
-    lease.is_some_and(|it| {
-        it.client != request.client && it.hardware == request.hardware && it.device().is_some()
+    lease.filter(|lease| lease.client != request.client).is_some_and(|lease| {
+        lease.hardware == request.hardware && lease.device().is_some()
+            || context.globals().former_holder_until(address, &request.client).is_some()
     })
 }

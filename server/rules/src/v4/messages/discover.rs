@@ -7,8 +7,9 @@ use crate::intent::Intent;
 use crate::policy::granted_times::{GrantedTimes, granted, granted_again};
 use crate::policy::parameters::Parameters;
 use crate::v4::allocation::allocator::{self, Choice};
+use crate::v4::allocation::left_address::LeftAddress;
 use crate::v4::allocation::transfer::{Transfer, with_transfer};
-use crate::v4::allocation::{admission, no_address, probe};
+use crate::v4::allocation::{admission, line_leases, no_address, probe};
 use crate::v4::answer::RequestState;
 use crate::v4::reply::ReplyPlan;
 use crate::v4::reply::options::prevents_auto_configuration;
@@ -30,6 +31,7 @@ pub(super) fn discover<'m, V: LedgerView>(
     offers: &mut Offers,
 ) -> Decided<'m> {
     let message = request.message;
+    request.preferred_server = line_leases::owner_of_last_free(request, context);
     if !responsibility::answers_repeated(request, context, offers) {
         return Err(DropReason::NotMyBucket);
     }
@@ -44,7 +46,14 @@ pub(super) fn discover<'m, V: LedgerView>(
     if let Some(parameters) = ipv6_mostly(request, link, context) {
         return Ok(offer_nothing(request, parameters, IPV6_ONLY, context));
     }
-    let Some((choice, transfer)) = admitted_address(request, link, context, offers)? else {
+    let admitted = admitted_address(request, link, context, offers);
+    let is_refused = !matches!(admitted, Ok(Some(_)));
+    if (is_refused || context.findings.get().unused_reservation.is_some())
+        && let Some(left) = LeftAddress::needed_by(request, is_refused, link, context)
+    {
+        context.has_left(left);
+    }
+    let Some((choice, transfer)) = admitted? else {
         return without_address(request, link, context, offers);
     };
     let Choice { address, subnet, reservation } = choice;
@@ -54,6 +63,9 @@ pub(super) fn discover<'m, V: LedgerView>(
     offers.insert(address, &request.client, circuit, context.now);
     if choice.reservation.is_some() {
         offers.note_reservation(address, context.view);
+    }
+    if let Some(transfer) = transfer {
+        offers.note_transfer(transfer.earlier);
     }
     if let Some(probe) = probe::needed(&choice, transfer.is_some(), request, context, offers)? {
         return Ok(Intent::Probe(probe));
@@ -95,7 +107,8 @@ fn admitted_address<'m, V: LedgerView>(
         context.findings.set(findings);
         Ok(Some((transfer.choice, Some(transfer))))
     };
-    if let Some(transfer) = Transfer::of_reservation(request, link, context, offers) {
+    let transfer = Transfer::of_reservation(request, link, context, offers);
+    if let Some(transfer) = transfer.or_else(|| Transfer::of_line(request, link, context, offers)) {
         return transferred(transfer);
     }
     let admitted = allocator::choose(request, link, context, offers).map(|choice| {

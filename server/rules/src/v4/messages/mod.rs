@@ -22,7 +22,6 @@ use crate::policy::granted_times::GrantedTimes;
 use crate::policy::names;
 use crate::policy::parameters::Parameters;
 use crate::v4::answer::{PendingReply, RequestState};
-use crate::v4::identity;
 use crate::v4::parsed_message::{ParsedMessage, RelayOptions};
 use crate::v4::reply::ReplyPlan;
 use crate::v4::reply::lease_ack::LeaseAck;
@@ -218,6 +217,8 @@ mod hosts_tests;
 mod neighbours_tests;
 #[cfg(test)]
 mod policy_tests;
+#[cfg(test)]
+mod ports_tests;
 #[cfg(test)]
 mod probe_tests;
 #[cfg(test)]

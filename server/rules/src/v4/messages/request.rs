@@ -26,7 +26,7 @@ use crate::v4::allocation::adoption::{self, Adoption};
 use crate::v4::allocation::allocator::{self, Choice};
 use crate::v4::allocation::left_address::LeftAddress;
 use crate::v4::allocation::transfer::{Transfer, is_superseded, with_transfer};
-use crate::v4::allocation::{admission, infrastructure};
+use crate::v4::allocation::{admission, infrastructure, line_leases};
 use crate::v4::answer::RequestState;
 use crate::v4::parsed_message::RelayOptions;
 use crate::v4::reply::ReplyPlan;
@@ -36,7 +36,7 @@ use crate::v4::{origin, other_key, subnet_selection};
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{
     Authoritative, Bind, Binding, BindingState, Claim, Command, Displacement, Layout, LedgerView,
-    Refusal, Subnet, VpnAddress, may_promise,
+    Ownership, Refusal, Subnet, VpnAddress, may_promise,
 };
 use replication_member::Mode;
 use std::net::Ipv4Addr;
@@ -49,6 +49,7 @@ const OWN_ADDRESS: &str = "an address of its own waits for the client";
 const NOT_FOR_CLIENTS: &str = "the address belongs to a router or a server";
 const BLOCKED: &str = "the client is blocked";
 const HELD_BY_ANOTHER: &str = "another client has the address";
+const OTHER_LINE: &str = "the address belongs to another subscriber line";
 const GONE: &str = "the server of the offer does not answer";
 const OFFER_OVER: &str = "the offer has run out";
 
@@ -124,10 +125,7 @@ fn accepts_offer_in_ciaddr<V: LedgerView>(
     context: &DecisionContext<'_, V>,
     offers: &Offers,
 ) -> bool {
-    let (message, ip) = (request.message, request.message.header.ciaddr);
-    let Some(vpn) = request.vpn.filter(|_| message.server_identifier().is_some()) else {
-        return false;
-    };
+    let Some(vpn) = request.vpn else { return false };
     let address = VpnAddress { vpn, ip };
     // Some clients also send option 54 when they renew.
     let is_leased = |binding: &Binding| binding.state == BindingState::Active;
@@ -179,11 +177,7 @@ fn select<'m, V: LedgerView>(
     let Some(subnet) = link.subnet_of(address.ip) else { return nak(WRONG_NETWORK) };
     let binding = binding_of(request, address, context);
     if binding.is_none() && offers.is_offered_to_another(address, &request.client, context.now) {
-        return if context.mode == Mode::Isolated {
-            Err(DropReason::Refused(Refusal::NotWhileIsolated))
-        } else {
-            nak(OFFER_OVER)
-        };
+        return refuse(OFFER_OVER, context, nak);
     }
     let reservation = allocator::reservation_at(request, subnet, address.ip, &relay);
     if reservation.is_none() && !admission::serves(subnet, request) {
@@ -193,7 +187,10 @@ fn select<'m, V: LedgerView>(
         return not_for_class(context, nak);
     }
     if reservation.is_none() && is_infrastructure(address, binding, request, context) {
-        return not_for_clients(context, nak);
+        return refuse(NOT_FOR_CLIENTS, context, nak);
+    }
+    if reservation.is_none() && has_changed_line(binding, request, context) {
+        return refuse(OTHER_LINE, context, nak);
     }
     let parameters = Parameters::for_request(request, settings, subnet, reservation, address.ip);
     let (times, asked) = (&parameters.lease_times(), message.lease_time_seconds());
@@ -207,10 +204,7 @@ fn select<'m, V: LedgerView>(
     if reservation.is_none()
         && allocator::held(request, link, context, offers).is_some_and(|held| held != address)
     {
-        return match context.mode {
-            Mode::Isolated => Err(DropReason::Refused(Refusal::NotWhileIsolated)),
-            _ => nak(WRONG_ADDRESS),
-        };
+        return refuse(WRONG_ADDRESS, context, nak);
     }
     let choice = Choice { address, subnet, reservation };
     let transfer = Transfer::offered(address, request, link, context, offers);
@@ -326,7 +320,10 @@ fn verify<'m, V: LedgerView>(
         return Err(DropReason::UnknownClient);
     }
     if reservation.is_none() && is_infrastructure(address, binding, request, context) {
-        return not_for_clients(context, nak);
+        return refuse(NOT_FOR_CLIENTS, context, nak);
+    }
+    if reservation.is_none() && has_changed_line(binding, request, context) {
+        return refuse(OTHER_LINE, context, nak);
     }
     let renewed = binding.filter(|_| state != RequestState::InitReboot);
     if let Some(left) = renewed.and_then(|renewed| LeftAddress::by(renewed, subnet, context)) {
@@ -385,7 +382,7 @@ fn reveals_conflict<V: LedgerView>(
             None => false,
             Some(Displacement::Resumption) => adoption == Some(Adoption::Refused),
             // A reservation for the MAC address makes all its identities one client.
-            Some(Displacement::Transfer { .. }) => {
+            Some(Displacement::Transfer { .. } | Displacement::Replacement { .. }) => {
                 may_promise(context.view, context.me.id, claim).is_err()
             }
         }
@@ -468,14 +465,27 @@ fn is_infrastructure<V: LedgerView>(
         && infrastructure::has(address, request, context)
 }
 
-/// Decides about a client that requests the address of a router or a server.
-fn not_for_clients<'m, V: LedgerView>(
+/// True if the client asks for a lease that belongs to the line on which it was before [AV-Q16].
+fn has_changed_line<V: LedgerView>(
+    binding: Option<&Binding>,
+    request: &Request<'_>,
+    context: &DecisionContext<'_, V>,
+) -> bool {
+    binding.is_some_and(|lease| {
+        lease.state != BindingState::Free
+            && line_leases::is_of_other_line(lease, request.location(), context)
+    })
+}
+
+/// Returns a DHCPNAK with this text, unless the member is isolated [AV-I3].
+fn refuse<'m, V: LedgerView>(
+    text: &'static str,
     context: &DecisionContext<'_, V>,
     nak: impl FnOnce(&'static str) -> Decided<'m>,
 ) -> Decided<'m> {
     match context.mode {
         Mode::Isolated => Err(DropReason::Refused(Refusal::NotWhileIsolated)),
-        _ => nak(NOT_FOR_CLIENTS),
+        _ => nak(text),
     }
 }
 

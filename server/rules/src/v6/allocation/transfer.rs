@@ -15,7 +15,8 @@ const OBSERVED: [MacSource; 3] = [MacSource::Relay, MacSource::Frame, MacSource:
 impl<'a, V: LedgerView> Search<'_, 'a, V> {
     /// Returns the lease as transferred, if the IA may take it over.
     pub(super) fn transferred(&self, choice: Choice<'a>) -> Option<Choice<'a>> {
-        let earlier = transferable(self.claim(&choice), self.starting_device()?, self.context)?;
+        let earlier =
+            transferable(self.claim(&choice), self.starting_device()?.into(), self.context)?;
         let is_taken = self.is_given_already(choice.key)
             || self.is_of_sibling(earlier)
             || self.stays_elsewhere(&choice, earlier);

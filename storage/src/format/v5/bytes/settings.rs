@@ -97,7 +97,7 @@ frozen_structs! {
         options: Vec<OptionValue>,
         boot: Boot,
         condition: Option<Box<Condition>>,
-    };
+    } with { allows_transfer: false };
     ClientRules {
         rapid_commit: bool,
         bootp: BootpService,

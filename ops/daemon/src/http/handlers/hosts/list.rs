@@ -53,6 +53,8 @@ struct HostQuery {
     /// The relay ID (option 82), as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "relay_id")]
     relay_id: Option<String>,
+    /// A named key, such as `switch-port=REMOTE-ID,CIRCUIT-ID`.
+    key: Option<String>,
     /// The DUID in hexadecimal.
     duid: Option<String>,
     /// Return only hosts whose name, identifiers, addresses, host name, boot file, classes or note
@@ -77,6 +79,8 @@ pub(crate) enum HostKind {
     Blocked,
     /// The host has DHCPv6 settings (an `ipv6` field).
     Ipv6,
+    /// The host has a named key, or its lease passes to a new device (`key` or `transfer`).
+    Port,
 }
 
 pub(super) fn routes() -> Vec<Route> {
@@ -93,9 +97,11 @@ async fn list(
     State(api): State<Api>,
     Query(query): Query<HostQuery>,
 ) -> Result<Json<HostPage>, ApiError> {
-    let HostQuery { mac, client_id, circuit_id, remote_id, subscriber_id, relay_id, duid, .. } =
-        &query;
-    let key = key([mac, client_id, circuit_id, remote_id, subscriber_id, relay_id, duid])?;
+    let HostQuery {
+        mac, client_id, circuit_id, remote_id, subscriber_id, relay_id, key, duid, ..
+    } = &query;
+    let key =
+        self::key([mac, client_id, circuit_id, remote_id, subscriber_id, relay_id, key, duid])?;
     let limit = page_len(query.limit);
     let backend = api.backend.clone();
     let mut hosts = blocking(move || find(&backend, &query, key.as_ref(), limit + 1)).await;
@@ -113,7 +119,8 @@ fn page_len(limit: Option<usize>) -> usize {
 
 /// Returns the key in a query, if it has one.
 fn key(
-    [mac, client_id, circuit_id, remote_id, subscriber_id, relay_id, duid]: [&Option<String>; 7],
+    [mac, client_id, circuit_id, remote_id, subscriber_id, relay_id, key, duid]: [&Option<String>;
+        8],
 ) -> Result<Option<ReservationKey>, ApiError> {
     let bad_request = |reason| ApiError::BadRequest { reason };
     let list = |text: &Option<String>| text.clone().into_iter().collect();
@@ -124,6 +131,7 @@ fn key(
         remote_id: list(remote_id),
         subscriber_id: list(subscriber_id),
         relay_id: list(relay_id),
+        key: list(key),
         ipv6: Some(Some(Box::new(HostEntry6 { duid: list(duid), ..HostEntry6::default() }))),
         ..HostEntry::default()
     };
@@ -185,6 +193,10 @@ impl HostKind {
             HostKind::Address => !host.addresses.is_empty() || host.leases6().next().is_some(),
             HostKind::BootFile => !host.boot.file.is_empty(),
             HostKind::Blocked => host.is_blocked,
+            HostKind::Port => {
+                host.allows_transfer
+                    || host.keys.iter().any(|key| matches!(key, ReservationKey::Named(_)))
+            }
             HostKind::Ipv6 => {
                 host.ipv6.is_some()
                     || host.keys.iter().any(|key| matches!(key, ReservationKey::Duid(_)))
@@ -220,6 +232,7 @@ fn has_text(host: &Host, texts: &[String]) -> bool {
         | ReservationKey::RemoteId(octets)
         | ReservationKey::SubscriberId(octets)
         | ReservationKey::RelayId(octets) => identifier(octets),
+        ReservationKey::Named(key) => identifier(&key.scope) || identifier(&key.value),
         ReservationKey::Matching(_) => false,
     };
     let own = [&*host.name, host.host_name.as_deref().unwrap_or_default()];

@@ -12,6 +12,7 @@ pub(crate) fn key_octets(key: &ReservationKey) -> &[u8] {
         Hardware(hardware) => hardware.octets(),
         ClientIdentifier(octets) | Duid(octets) => octets,
         CircuitId(octets) | RemoteId(octets) | SubscriberId(octets) | RelayId(octets) => octets,
+        Named(key) => &key.value,
         Matching(_) => &[],
     }
 }
@@ -28,6 +29,9 @@ pub(crate) fn has_term(host: &Host, term: &Term, makers: &Makers) -> bool {
         })
         || host.keys.iter().any(|key| match key {
             ReservationKey::Hardware(_) => term.is_in_hardware(key_octets(key), makers),
+            ReservationKey::Named(key) => {
+                term.is_in_identifier(&key.scope) || term.is_in_identifier(&key.value)
+            }
             _ => term.is_in_identifier(key_octets(key)),
         })
 }

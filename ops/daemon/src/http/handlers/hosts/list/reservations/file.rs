@@ -64,6 +64,7 @@ fn host4(subnet: &Subnet, reservation: &Reservation) -> Host {
         addresses: [reservation.address].into(),
         host_name: reservation.host_name.as_deref().map(Into::into),
         boot: reservation.boot.clone(),
+        allows_transfer: reservation.allows_transfer,
         ..Host::new("", [reservation.key.clone()])
     }
 }

@@ -34,11 +34,12 @@ impl<'a> Filter<'a> {
             remote_id,
             subscriber_id,
             relay_id,
+            key,
             duid,
             ..
         } = query;
         let key =
-            list::key([mac, client_id, circuit_id, remote_id, subscriber_id, relay_id, duid])?;
+            list::key([mac, client_id, circuit_id, remote_id, subscriber_id, relay_id, key, duid])?;
         let subnet = query.subnet.as_deref().map(Cidr::parse).transpose();
         let subnet = subnet.map_err(|reason| bad_request(format!("subnet: {reason}")))?;
         let number = |name| backend.read(|view| number_of_vpn(view.globals(), name));

@@ -32,6 +32,8 @@ pub(super) struct ReservationQuery {
     /// Return only reservations for this relay ID, as text or as hexadecimal after `0x`.
     #[serde(alias = "relay_id")]
     pub(super) relay_id: Option<String>,
+    /// Return only reservations for this named key, such as `switch-port=REMOTE-ID,CIRCUIT-ID`.
+    pub(super) key: Option<String>,
     /// Return only reservations for this DUID, in hexadecimal.
     pub(super) duid: Option<String>,
     /// Search terms, each of which must occur in the name, identifiers, expression, vendor,
