@@ -19,7 +19,9 @@ use crate::v4::parsed_message::RelayOptions;
 use crate::v4::request::Request;
 use crate::v4::subnet_selection;
 use crate::why::drop_reason::DropReason;
-use replication_ledger::{Binding, LedgerView, Reserved, Settings, VpnAddress, VpnNumber};
+use replication_ledger::{
+    Binding, LedgerView, RelaySource, Reserved, Settings, VpnAddress, VpnNumber,
+};
 use server_wire::{Message, MessageType};
 use std::net::Ipv4Addr;
 
@@ -82,9 +84,28 @@ pub(crate) fn check_place<V: LedgerView>(
         // The message is a unicast of the client, or of its relay agent.
         request.arrival.source == address.ip
             || request.arrival.source == binding.giaddr
+            || is_release_of_own_relay(binding, request)
             || is_release_of_listed_relay(binding, request, context)
     };
     if is_there { Ok(()) } else { Err(DropReason::NotFromClient) }
+}
+
+/// Returns the source of a relayed message for its lease, if that source is not the giaddr.
+pub(crate) fn relay_source<V: LedgerView>(
+    request: &Request<'_>,
+    context: &DecisionContext<'_, V>,
+) -> Option<RelaySource> {
+    let (giaddr, source) = (request.message.header.giaddr, request.arrival.source);
+    let is_stored = context.globals().version >= RelaySource::SINCE;
+    (request.is_relayed() && source != giaddr && is_stored)
+        .then_some(RelaySource { giaddr, source })
+}
+
+/// True if the message is a release from the address that relayed the lease's grant.
+fn is_release_of_own_relay(binding: &Binding, request: &Request<'_>) -> bool {
+    let sender = RelaySource { giaddr: binding.giaddr, source: request.arrival.source };
+    request.message.message_type() == Some(MessageType::Release)
+        && binding.details.relay_source() == Some(sender)
 }
 
 /// True if a relay agent in `permitted_relays` releases a relayed lease for its subscriber. A BNG

@@ -26,6 +26,7 @@ use crate::v4::parsed_message::{ParsedMessage, RelayOptions};
 use crate::v4::reply::ReplyPlan;
 use crate::v4::reply::lease_ack::LeaseAck;
 use crate::v4::request::{Request, type_of};
+use crate::v4::{identity, origin};
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{
     Bind, Class, Command, Details, LedgerView, Octets, Reserved, Subnet, Version, VpnAddress,
@@ -174,6 +175,12 @@ fn promise<'m, V: LedgerView>(
     let is_renewal = matches!(grant.state, RequestState::Renewing | RequestState::Rebinding);
     let is_again = settings.dns.as_ref().is_some_and(|dns| !is_renewal || dns.update_on_renew)
         && context.globals().version > Version::FIRST;
+    let mut details = Details::ipv4(
+        request.relay.raw,
+        &requested_host_name(message),
+        message.vendor_class_identifier().unwrap_or_default(),
+    );
+    details.set_relay_source(origin::relay_source(request, context));
     let bind = Bind {
         address,
         client: request.client.clone(),
@@ -181,11 +188,7 @@ fn promise<'m, V: LedgerView>(
         lease_seconds,
         reservation: key,
         giaddr: message.header.giaddr,
-        details: Details::ipv4(
-            request.relay.raw,
-            &requested_host_name(message),
-            message.vendor_class_identifier().unwrap_or_default(),
-        ),
+        details,
         classes: request.inputs.classes.of(settings).filter_map(Class::limited).collect(),
         names: names::requested_names(message, &parameters, address.ip, lease_seconds, is_again),
         is_renewal,
