@@ -102,6 +102,8 @@ fn explanation(pending: &PendingReply, refusal: Refusal) -> Option<&'static str>
         return None;
     }
     match refusal {
+        // Another member may have just acknowledged the same request under the client's other key.
+        Refusal::HeldByAnother if pending.shared_identifier => None,
         Refusal::HeldByAnother => Some(IN_USE),
         Refusal::NotYetFree => Some("the address is not available yet"),
         Refusal::ReservedForAnother => Some("the address is reserved for another client"),
@@ -134,6 +136,7 @@ mod tests {
         use RequestState::*;
         for state in [Selecting, InitReboot, Renewing, Rebinding] {
             check(state, false, Refusal::HeldByAnother, true);
+            check(state, true, Refusal::HeldByAnother, false);
             check(state, true, Refusal::NotYetFree, true);
             check(state, false, Refusal::ReservedForAnother, true);
             check(state, false, Refusal::NoPool, true);

@@ -29,6 +29,11 @@ pub(crate) fn recognize<V: LedgerView>(
     }
 }
 
+/// True if this is one of the client's two keys.
+pub(crate) fn is_own(key: &ClientKey, request: &Request<'_>) -> bool {
+    *key == request.client || other_key(request).as_ref() == Some(key)
+}
+
 fn other_key(request: &Request<'_>) -> Option<ClientKey> {
     let hardware = &request.hardware;
     let (ETHERNET, &[a, b, c, d, e, f]) = (hardware.htype(), hardware.octets()) else {

@@ -30,7 +30,7 @@ pub(super) fn decline<'m, V: LedgerView>(
 ) -> Decided<'m> {
     let message = request.message;
     let address = message.requested_ip_address().ok_or(DropReason::NoRequestedAddress)?;
-    let addressee = match message.server_identifier() {
+    let addressee = match request.named_server() {
         Some(named) => responsibility::addressee(named, request, context),
         // lwIP omits option 54. The message is then for the server that has the lease.
         None if request.came_to_several() => Addressee::Several,

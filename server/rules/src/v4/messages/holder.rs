@@ -19,10 +19,15 @@ pub(super) fn lease_of_sender<'m, V: LedgerView>(
     other_key::recognize(request, context, offers);
     // A unicast usually passes no relay agent that would name the VPN.
     let vpn = subnet_selection::vpn_of_holder(request, ip, context).ok_or(DropReason::NoSubnet)?;
+    // Some clients send their identifier only when they ask for a lease.
+    let omits_identifier = request.message.client_identifier().is_none();
     let binding = context.view.binding(VpnAddress { vpn, ip }).filter(|binding| {
-        binding.client == request.client && binding.state == BindingState::Active
+        let is_own = binding.client == request.client
+            || omits_identifier && binding.hardware == request.hardware;
+        is_own && binding.state == BindingState::Active
     });
     let binding = binding.ok_or(DropReason::UnknownClient)?;
     origin::check_place(binding, request, context)?;
+    request.client.clone_from(&binding.client);
     Ok(binding)
 }

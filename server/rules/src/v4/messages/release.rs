@@ -25,7 +25,7 @@ pub(super) fn release<'m, V: LedgerView>(
     }
     // Table 5 requires option 54. A unicast without it was sent to this server, so it counts for
     // this server.
-    let named = message.server_identifier().unwrap_or(request.arrival.local);
+    let named = request.named_server().unwrap_or(request.arrival.local);
     match responsibility::addressee(named, request, context) {
         Addressee::Other => return Err(DropReason::OtherServer),
         // A relay agent may forward the message to all members. One of them records it.

@@ -62,7 +62,9 @@ pub(super) fn request<'m, V: LedgerView>(
     offers: &mut Offers,
 ) -> Decided<'m> {
     let (state, address) = state_of(request)?;
-    if state == RequestState::Selecting || accepts_offer_in_ciaddr(request, context, offers) {
+    if state == RequestState::Selecting
+        || accepts_offer_irregularly(request, address, context, offers)
+    {
         return select(request, address, context, offers);
     }
     // [H-49] A renewal is sent to one member, which answers, whatever the client's bucket is. If
@@ -113,15 +115,17 @@ fn state_of(request: &Request<'_>) -> Result<(RequestState, Ipv4Addr), DropReaso
         return Ok((state, ciaddr));
     }
     let address = message.requested_ip_address().ok_or(DropReason::NoRequestedAddress)?;
-    match message.server_identifier() {
+    match request.named_server() {
         Some(_) => Ok((RequestState::Selecting, address)),
         None => Ok((RequestState::InitReboot, address)),
     }
 }
 
-/// True if a client in SELECTING state has put the offered address into ciaddr, against table 4.
-fn accepts_offer_in_ciaddr<V: LedgerView>(
+/// True if a client accepts this member's offer in a way that table 4 forbids: with the address in
+/// ciaddr, or without option 54.
+fn accepts_offer_irregularly<V: LedgerView>(
     request: &Request<'_>,
+    ip: Ipv4Addr,
     context: &DecisionContext<'_, V>,
     offers: &Offers,
 ) -> bool {
@@ -130,8 +134,8 @@ fn accepts_offer_in_ciaddr<V: LedgerView>(
     // Some clients also send option 54 when they renew.
     let is_leased = |binding: &Binding| binding.state == BindingState::Active;
     request.came_to_several()
-        && message.requested_ip_address().is_none_or(|requested| requested == ip)
-        && offers.client_of(address, context.now) == Some(&request.client)
+        && offers.client_of(address, context.now).is_some_and(|key| other_key::is_own(key, request))
+        && request.message.requested_ip_address().is_none_or(|requested| requested == ip)
         && !binding_of(request, address, context).is_some_and(is_leased)
 }
 
@@ -143,8 +147,8 @@ fn select<'m, V: LedgerView>(
     offers: &mut Offers,
 ) -> Decided<'m> {
     let message = request.message;
-    // `state_of` has found option 54.
-    let named = message.server_identifier().ok_or(DropReason::OtherServer)?;
+    // Without option 54, this member has made the offer.
+    let named = request.named_server().unwrap_or(context.me.server_identifier);
     let addressee = responsibility::addressee(named, request, context);
     let vpn = request.vpn.ok_or(DropReason::NoSubnet)?;
     let address = VpnAddress { vpn, ip: address };
@@ -163,8 +167,13 @@ fn select<'m, V: LedgerView>(
     let ours = offers.client_of(address, context.now) == Some(&request.client);
     // Several members share the identifier. The one that made the offer answers, or else the one
     // with the client's bucket [AV-Q7].
-    if addressee == Addressee::Several && !ours && !responsibility::answers(request, context) {
-        return Err(DropReason::NotMyBucket);
+    if addressee == Addressee::Several && !ours {
+        if !responsibility::answers(request, context) {
+            return Err(DropReason::NotMyBucket);
+        }
+        if is_offered_elsewhere(address, context) {
+            return Err(DropReason::Refused(Refusal::NotOwner));
+        }
     }
     let link = subnet_selection::select(request, context).ok_or(DropReason::NoSubnet)?;
     let settings = context.settings();
@@ -210,6 +219,10 @@ fn select<'m, V: LedgerView>(
     let transfer = Transfer::offered(address, request, link, context, offers);
     if transfer.is_none() {
         admission::within_limit(&choice, request, &relay, context, offers)?;
+        // With a shared identifier, the ledger's refusal is not answered.
+        if addressee == Addressee::Several && is_held_by_another(&choice, request, context) {
+            return refuse(HELD_BY_ANOTHER, context, nak);
+        }
     }
     if !ours {
         // The address counts for its circuit until the promise is committed.
@@ -232,6 +245,28 @@ fn select<'m, V: LedgerView>(
         shared_identifier: addressee == Addressee::Several,
     };
     Ok(with_transfer(promise(request, grant, context), transfer))
+}
+
+fn is_held_by_another<V: LedgerView>(
+    choice: &Choice<'_>,
+    request: &Request<'_>,
+    context: &DecisionContext<'_, V>,
+) -> bool {
+    let (client, hardware) = (&request.client, &request.hardware);
+    let key = choice.reservation.and_then(|reserved| reserved.key_of(client, hardware));
+    let claim = Claim::ipv4(choice.address, client, key);
+    may_promise(context.view, context.me.id, claim) == Err(Refusal::HeldByAnother)
+}
+
+/// True if only another serving member can have offered the address. A proposal of this one would
+/// race with the other's, and could end in a DHCPNAK beside the DHCPACK.
+fn is_offered_elsewhere<V: LedgerView>(
+    address: VpnAddress,
+    context: &DecisionContext<'_, V>,
+) -> bool {
+    let ownership = context.globals().ownership.of(address);
+    context.view.is_free(address)
+        && matches!(ownership, Some(Ownership::Owned(owner)) if context.serves_instead(owner))
 }
 
 /// INIT-REBOOT, RENEWING, REBINDING: the client requests the address that it already has.
@@ -307,9 +342,9 @@ fn verify<'m, V: LedgerView>(
             return nak(HELD_BY_ANOTHER);
         }
         if state != RequestState::InitReboot
-            && is_of_another_device(address, subnet, request, context)
+            && is_of_another_client(address, subnet, request, context)
         {
-            // [H-50] Without a reply, both devices would keep using the address.
+            // [H-50] Without a reply, both clients would keep using the address.
             return nak(HELD_BY_ANOTHER);
         }
         if knows && subnet.clients.authoritative == Authoritative::Clients {
@@ -335,9 +370,9 @@ fn verify<'m, V: LedgerView>(
     Ok(if adoption.is_some() { proposed_as(Command::Adopt, intent) } else { intent })
 }
 
-/// True if the address is certainly leased to another device, and a DHCPNAK can reach this one.
+/// True if the address is certainly leased to another client, and a DHCPNAK can reach this one.
 // [AV-I3] [H-47] A member without a quorum, or one that may lack leases, is not certain.
-fn is_of_another_device<V: LedgerView>(
+fn is_of_another_client<V: LedgerView>(
     address: VpnAddress,
     subnet: &Subnet,
     request: &Request<'_>,
@@ -346,7 +381,7 @@ fn is_of_another_device<V: LedgerView>(
     let is_foreign = |lease: &Binding| {
         lease.state == BindingState::Active
             && lease.until > context.now
-            && lease.hardware != request.hardware
+            && lease.client != request.client
     };
     // The DHCPNAK for a unicast would be routed to the address, and so to its rightful holder.
     request.came_to_several()
