@@ -59,6 +59,8 @@ pub(crate) struct Host {
     pub(crate) parameters: Parameters,
     pub(crate) classes: BTreeSet<String>,
     pub(crate) blocked: bool,
+    /// The old server gives the address to whichever device has one of the keys.
+    pub(crate) ignores_leases: bool,
     pub(crate) note: Option<String>,
     pub(crate) ipv6: Option<Box<Host6>>,
 }
@@ -81,6 +83,8 @@ struct HostLine<'h> {
     subscriber_id: Vec<String>,
     #[serde(rename = "relay-id", skip_serializing_if = "Vec::is_empty")]
     relay_id: Vec<String>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    transfer: bool,
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     address: &'h BTreeSet<Ipv4Addr>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -111,6 +115,7 @@ impl Host {
             parameters: Parameters::default(),
             classes: BTreeSet::new(),
             blocked: false,
+            ignores_leases: false,
             note: None,
             ipv6: None,
         }
@@ -122,6 +127,8 @@ impl Host {
             let own = self.keys.iter().filter(move |(own, _)| *own == kind);
             own.map(|(kind, octets)| key_text(*kind, octets)).collect()
         };
+        let of_device = [KeyKind::Mac, KeyKind::ClientId, KeyKind::Duid];
+        let has_line = self.keys.iter().any(|(kind, _)| !of_device.contains(kind));
         let line = HostLine {
             name: &self.name,
             subnet: self.subnet.map(|subnet| subnet.to_string()),
@@ -131,6 +138,7 @@ impl Host {
             remote_id: keys(KeyKind::RemoteId),
             subscriber_id: keys(KeyKind::SubscriberId),
             relay_id: keys(KeyKind::RelayId),
+            transfer: self.ignores_leases && has_line && !self.addresses.is_empty(),
             address: &self.addresses,
             hostname: self.host_name.as_deref(),
             boot: self.parameters.boot.table(),

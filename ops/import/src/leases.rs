@@ -97,6 +97,20 @@ impl Leases {
         keep_newer(&mut self.ipv6, other, |lease| &lease.common);
     }
 
+    /// Undoes Kea's `replace-client-id`, which stores a zero and this sub-option of option 82 in
+    /// place of the client identifier. The leases then belong to their MAC addresses.
+    pub(crate) fn restore_lines(&mut self, sub_option: u8) {
+        for lease in self.by_address.values_mut().filter(|lease| lease.mac.is_some()) {
+            if let Some([0, line @ ..]) = lease.client_id.as_deref()
+                && let Ok(len @ 1..) = u8::try_from(line.len())
+            {
+                let information = [&[sub_option, len], line].concat().into();
+                lease.relay_agent_information.get_or_insert(information);
+                lease.client_id = None;
+            }
+        }
+    }
+
     /// Returns the lines of the IPv6 lease file, by address.
     pub fn lines6(&self) -> impl ExactSizeIterator<Item = String> {
         self.ipv6.iter().map(|(prefix, lease)| lease.line(*prefix))

@@ -28,6 +28,8 @@ impl Importer<'_> {
     ) {
         let name = statement.name(1).unwrap_or_default();
         let mut host = Host::new(&name, &statement.place);
+        // dhcpd records no lease for a fixed address.
+        host.ignores_leases = true;
         host.note = statement.comment.as_deref().map(str::to_owned);
         let (is_deleted, mut others) = (omapi::is_deleted(body), Vec::new());
         for part in body {

@@ -3,12 +3,19 @@
 use super::expression::ExpressionReader;
 use super::object::KeaObject;
 use super::{Family, Importer, advice, audit};
+use crate::hosts::KeyKind;
 use crate::prefix::Prefix;
 use crate::report::{ImportReport, Weight};
 use crate::v6::parse_prefix;
+use server_wire::SubOptionCode;
 
 /// The default of `reply-timeout`.
 const PING_TIMEOUT: &str = "100ms";
+
+const LINE_LEASES: &str = "Translated to `identify_by` in `[clients]`. A new device takes over its \
+    line's address only if the previous device does not answer a ping. Kea does not store the \
+    clients' own identifiers, so the leases are imported by MAC address. A client with another \
+    identifier is sent a DHCPNAK once. With a circuit ID, it may then get a new address.";
 
 impl Importer<'_> {
     pub(super) fn hooks(&mut self, server: KeaObject<'_>) {
@@ -42,6 +49,24 @@ impl Importer<'_> {
                 let advice = format!("{reason} Use another identifier for `flex-id` reservations.");
                 setting.report(self.report, Weight::Missing, &advice);
             }
+        }
+        self.replace_client_id(parameters);
+    }
+
+    /// Binds IPv4 leases to subscriber lines, if the flexible identifier names one.
+    fn replace_client_id(&mut self, parameters: KeaObject<'_>) {
+        let (identify_by, sub_option) =
+            match self.flexible_kind().filter(|_| self.family == Family::V4) {
+                Some(KeyKind::CircuitId) => ("circuit-id", SubOptionCode::CIRCUIT_ID),
+                Some(KeyKind::RemoteId) => ("remote-id", SubOptionCode::REMOTE_ID),
+                Some(KeyKind::SubscriberId) => ("subscriber-id", SubOptionCode::SUBSCRIBER_ID),
+                _ => return,
+            };
+        let key = "replace-client-id";
+        if let Some(setting) = parameters.get(key).filter(|_| parameters.is_on(key)) {
+            self.out.network.parameters.set_client("identify_by", identify_by);
+            self.out.replaced_client_id = Some(sub_option.0);
+            setting.report(self.report, Weight::Changed, LINE_LEASES);
         }
     }
 }

@@ -44,6 +44,8 @@ enum Family {
 /// The parts of the new configuration that one DHCP server contributes.
 #[derive(Default)]
 struct Output {
+    /// The sub-option of option 82 that Kea stores in place of client identifiers.
+    replaced_client_id: Option<u8>,
     network: Network,
     hosts: Vec<Host>,
     generated: GeneratedClasses,
@@ -102,6 +104,9 @@ pub(crate) fn import(
         leases::report_database(section, has_leases4, &mut report);
         Importer::new(Family::V4, sources, &mut report).dhcp4(section)
     });
+    if let Some(sub_option) = out.replaced_client_id {
+        leases.restore_lines(sub_option);
+    }
     let mut ipv6 = sections("Dhcp6").next().map(|section| {
         leases::report_database(section, has_leases6, &mut report);
         Importer::new(Family::V6, sources, &mut report).dhcp6(section, lease_files)

@@ -232,7 +232,7 @@ pub(super) const RULES: &[Rule] = &[
         "replace-client-id",
         "Kea's lease file contains the flexible identifiers instead of the clients' own, so \
          existing clients may receive new leases. To bind leases to subscriber lines, set \
-         `identify_by` in `[clients6]`, or reserve IPv4 addresses by circuit ID or remote ID.",
+         `identify_by` in `[clients]` or `[clients6]`.",
     ),
     missing(
         "ignore-iaid",

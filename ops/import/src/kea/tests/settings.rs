@@ -79,6 +79,39 @@ fn a_client_keeps_all_its_prefixes_on_each_link() {
 }
 
 #[test]
+fn a_flexible_client_id_of_a_line_binds_addresses_to_lines() {
+    for (expression, is_replaced, expected) in [
+        ("relay4[1].hex", true, "identify_by = \"circuit-id\""),
+        ("relay4[2].hex", true, "identify_by = \"remote-id\""),
+        ("relay4[6].hex", true, "identify_by = \"subscriber-id\""),
+        ("relay4[2].hex", false, "!identify_by = "),
+        ("substring(relay4[2].hex,0,6)", true, "!identify_by = "),
+    ] {
+        let parameters = format!(
+            r#""identifier-expression": "{expression}", "replace-client-id": {is_replaced}"#
+        );
+        check(&server(4, &hook("libdhcp_flex_id", &parameters)), &[expected]);
+    }
+}
+
+#[test]
+fn leases_with_a_flexible_client_id_get_their_line_back() {
+    let parameters = r#""identifier-expression": "relay4[2].hex", "replace-client-id": true"#;
+    let pool = r#""pools": [{"pool": "10.0.1.8/30"}]"#;
+    let dump =
+        format!("{COLUMNS}10.0.1.9,02:00:00:00:00:01,00:6d:37,3600,1766001000,1,0,0,,0,,0\n");
+    let config = site(4, &hook("libdhcp_flex_id", parameters), [pool, ""]);
+    let import = texts(&config).with("dump", dump.as_bytes()).kea(&["dump"]).expect("valid");
+    let lease = import.leases.lines().next().expect("a lease");
+    let lease: serde_json::Value = serde_json::from_str(&lease).expect("JSON");
+    assert_eq!(lease["client_id"], serde_json::Value::Null);
+    assert_eq!(
+        lease["relay_agent_information"].as_str().map(|hex| hex.replace(':', "")),
+        Some("02026d37".into())
+    );
+}
+
+#[test]
 fn hook_parameters_are_translated_or_listed() {
     for (family, prefix) in [(4, "192.0.2.0/24"), (6, "2001:db8:ff::/64")] {
         let keys = hook("libdhcp_lease_query", &format!(r#""requesters": ["{prefix}", "x"]"#));

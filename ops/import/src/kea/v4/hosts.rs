@@ -103,12 +103,7 @@ impl Importer<'_> {
         host.parameters.boot = boot(object, &Scope::default());
         let values = self.host_options(object);
         host.parameters.options = self.options4(values);
-        let flexible = match &self.flexible_key {
-            Some(Data::Part(part)) if (part.start, part.end) == (0, None) => {
-                key_kind(&part.field.name)
-            }
-            _ => None,
-        };
+        let flexible = self.flexible_kind();
         let kinds = [
             ("hw-address", KeyKind::Mac),
             ("client-id", KeyKind::ClientId),
@@ -118,6 +113,16 @@ impl Importer<'_> {
             host.keys.extend(identifier(object, key, |octets| Some((kind, octets))));
         }
         host
+    }
+
+    /// Returns the kind of key that `flex-id` is, if its expression is one whole field.
+    pub(in crate::kea) fn flexible_kind(&self) -> Option<KeyKind> {
+        match &self.flexible_key {
+            Some(Data::Part(part)) if (part.start, part.end) == (0, None) => {
+                key_kind(&part.field.name)
+            }
+            _ => None,
+        }
     }
 
     fn reserve_by_expression(&mut self, object: KeaObject<'_>, host: Host, subnet: &mut Subnet) {
