@@ -318,6 +318,9 @@ impl World {
     pub(crate) fn configure(&mut self, me: usize, variant: usize) {
         let replaces_revision = self.nodes[me].table.globals().settings.revision;
         let mut settings = Box::new(settings(variant));
+        if let Some(declaration) = self.ports {
+            declaration.apply(&mut settings);
+        }
         settings.leasequery = crate::leasequery::settings(self.has_ipv6);
         if self.has_ipv6 {
             settings.ipv6 = network::settings(variant % 5, self.valid_seconds());

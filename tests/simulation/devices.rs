@@ -249,7 +249,7 @@ impl World {
     }
 
     /// Returns `None` unless the server has merged its journal and is back within a few seconds.
-    fn await_merge(&mut self, me: usize, away: usize) -> Option<()> {
+    pub(crate) fn await_merge(&mut self, me: usize, away: usize) -> Option<()> {
         (0..8).find_map(|_| {
             self.quiet_second();
             let is_back = |server: usize| self.nodes[server].standing_now(self.now).1.commits();

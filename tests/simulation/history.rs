@@ -51,8 +51,9 @@ impl World {
         let holdings = holdings(&self.nodes[leader].table);
         let is_known = |promise: &Promise| {
             let node = &self.nodes[promise.promised_by];
+            // Devices that change ports do it more often than a journal keeps former holdings.
             matches!(promise.proof, Proof::Entry { .. })
-                || !node.destroyed && voters.contains(&node.id)
+                || !node.destroyed && voters.contains(&node.id) && self.ports.is_none()
         };
         let lacking =
             given.iter().filter(|(_, promise)| is_known(promise)).find_map(|(address, promise)| {

@@ -16,6 +16,7 @@
 //! - in some runs, IPv6 prefixes whose length changes, and addresses that share keys (ipv6/);
 //! - in some runs, copies of messages, and clients that move and restart in loops (churn.rs);
 //! - in some runs, boots without contact, empty reinstalls and one-way firewalls (outages.rs);
+//! - in some runs, addresses that belong to ports, and devices that change ports (ports.rs);
 //! - requestors that ask and follow all servers by leasequery (leasequery/).
 //!
 //! The oracle (oracle.rs) has the true time and every reply. Each step is followed by a check of
@@ -63,6 +64,7 @@ mod members;
 mod oracle;
 mod outages;
 mod packets;
+mod ports;
 mod raft;
 mod service;
 mod stories;
@@ -71,6 +73,7 @@ mod workload;
 mod world;
 
 use ipv6::stories::Story6;
+use ports::{Declaration, PortStory};
 use std::sync::Mutex;
 use std::time::Instant;
 use stories::Story;
@@ -89,6 +92,8 @@ const BEYOND_RATE_ONE_IN: usize = 3;
 const STEPS_PER_STIR: usize = 100;
 /// In runs with outages, the average number of random steps between two of them.
 const STEPS_PER_OUTAGE: usize = 60;
+/// In runs with ports, the average number of steps between two exchanges of devices.
+const STEPS_PER_SWAP: usize = 50;
 /// How often a story is played in one run.
 const STORY_PLAYS: usize = 2;
 /// Steps after each story.
@@ -111,12 +116,14 @@ struct Run {
     has_churn: bool,
     /// True if servers boot without contact, are reinstalled, or are cut off in one direction.
     has_outages: bool,
+    /// True if IPv4 addresses belong to ports. It needs [`Run::has_packets`].
+    has_ports: bool,
 }
 
 impl Run {
     /// `SIMULATE_HOSTS=1` sets [`Run::has_hosts`], and `SIMULATE_PACKETS=1` [`Run::has_packets`].
     /// `SIMULATE_IPV6=1` sets [`Run::has_ipv6`], and `SIMULATE_CHURN=1` [`Run::has_churn`].
-    /// `SIMULATE_OUTAGES=1` sets [`Run::has_outages`].
+    /// `SIMULATE_OUTAGES=1` sets [`Run::has_outages`], and `SIMULATE_PORTS=1` [`Run::has_ports`].
     fn new(seed: u64, story: Option<Story>) -> Run {
         let is_set = |name| number(name, 0) == 1;
         Run {
@@ -133,12 +140,14 @@ impl Run {
                                 | Story6::ReleaseArrivesAfterMerge
                         ) | Story::Device(_)
                             | Story::Query(_)
+                            | Story::Port(_)
                     )
                 ),
             has_ipv6: is_set("SIMULATE_IPV6")
                 || matches!(story, Some(Story::Ipv6(_) | Story::Device(_) | Story::Query(_))),
             has_churn: is_set("SIMULATE_CHURN"),
             has_outages: is_set("SIMULATE_OUTAGES"),
+            has_ports: is_set("SIMULATE_PORTS") || matches!(story, Some(Story::Port(_))),
         }
     }
 
@@ -149,6 +158,10 @@ impl Run {
         world.churn = self.has_churn.then(Default::default);
         if self.has_ipv6 {
             world.begin_ipv6();
+        }
+        if self.has_ports {
+            let story = if let Some(Story::Port(story)) = self.story { Some(story) } else { None };
+            world.begin_ports(Declaration::of(self.seed, story));
         }
         world.begin_queries(self.seed);
         match self.story {
@@ -166,6 +179,9 @@ impl Run {
                     world.deliver_copies();
                     if self.has_churn && world.draws.one_in(STEPS_PER_STIR) {
                         world.stir();
+                    }
+                    if self.has_ports && world.draws.one_in(STEPS_PER_SWAP) {
+                        world.swap_any_ports();
                     }
                     if self.has_outages && world.draws.one_in(STEPS_PER_OUTAGE) {
                         world.cause_any_outage();
@@ -193,7 +209,16 @@ impl Run {
         let traced = self.play(true);
         let trace = traced.trace.as_deref().unwrap_or_default();
         let tail = trace[trace.len().saturating_sub(TAIL_LEN)..].join("\n");
-        let Run { seed, story, has_hosts, has_packets, has_ipv6, has_churn, has_outages } = self;
+        let Run {
+            seed,
+            story,
+            has_hosts,
+            has_packets,
+            has_ipv6,
+            has_churn,
+            has_outages,
+            has_ports,
+        } = self;
         let story = story.map(Story::name);
         let mut named =
             story.as_ref().map_or(String::new(), |story| format!("SIMULATE_STORY={story} "));
@@ -212,8 +237,17 @@ impl Run {
         if has_outages {
             named.push_str("SIMULATE_OUTAGES=1 ");
         }
-        let with =
-            VARIANTS.into_iter().zip([has_hosts, has_packets, has_ipv6, has_churn, has_outages]);
+        if has_ports {
+            named.push_str("SIMULATE_PORTS=1 ");
+        }
+        let with = VARIANTS.into_iter().zip([
+            has_hosts,
+            has_packets,
+            has_ipv6,
+            has_churn,
+            has_outages,
+            has_ports,
+        ]);
         let with =
             String::from_iter(with.filter(|(_, has)| *has).flat_map(|(name, _)| [" +", name]));
         Err(format!(
@@ -229,7 +263,7 @@ impl Run {
     fn parse(line: &str) -> Option<Run> {
         let mut words = line.split(" +");
         let (line, with) = (words.next()?, Vec::from_iter(words));
-        let [has_hosts, has_packets, has_ipv6, has_churn, has_outages] =
+        let [has_hosts, has_packets, has_ipv6, has_churn, has_outages, has_ports] =
             VARIANTS.map(|name| with.contains(&name));
         let (story, seed) = match line.split_once(' ') {
             Some((name, seed)) => (Some(Story::named(name)?), seed),
@@ -243,12 +277,13 @@ impl Run {
             has_ipv6,
             has_churn,
             has_outages,
+            has_ports,
         })
     }
 }
 
 /// The names of the variants of a [`Run`] in seeds.txt.
-const VARIANTS: [&str; 5] = ["hosts", "packets", "ipv6", "churn", "outages"];
+const VARIANTS: [&str; 6] = ["hosts", "packets", "ipv6", "churn", "outages", "ports"];
 
 /// The sizes for `make test`. `make simulate` starts with the same seeds, and goes much further.
 const STEPS: u64 = 1_000_000;
@@ -383,6 +418,7 @@ fn every_invariant_holds_with_both_families() {
         has_ipv6: true,
         has_churn: false,
         has_outages: false,
+        has_ports: false,
     };
     let runs = (first..).map(|seed| run(seed, None));
     let counts = run_all(runs, number("SIMULATE_STEPS", STEPS) / 2);
@@ -404,6 +440,7 @@ fn every_invariant_holds_under_churn() {
         has_ipv6: true,
         has_churn: true,
         has_outages: false,
+        has_ports: false,
     };
     let runs = (number("SIMULATE_FIRST", 1)..).map(run);
     let counts = run_all(runs, number("SIMULATE_STEPS", STEPS) / 4);
@@ -421,10 +458,28 @@ fn every_invariant_holds_during_outages() {
         has_ipv6: true,
         has_churn: true,
         has_outages: true,
+        has_ports: false,
     };
     let runs = (number("SIMULATE_FIRST", 1)..).map(run);
     let Counts { queries, .. } = run_all(runs, number("SIMULATE_STEPS", STEPS) / 4);
     assert!(queries.ages > 0 && queries.right > 0 && queries.followed > 0, "{queries:?}");
+}
+
+/// Addresses belong to ports, and devices are replaced, move and move back.
+// proves [AV-Q16]
+#[test]
+fn every_invariant_holds_while_devices_change_ports() {
+    let first = number("SIMULATE_FIRST", 1);
+    let run = |seed, story| Run { has_ports: true, has_packets: true, ..Run::new(seed, story) };
+    let runs = (first..).map(|seed| run(seed, None));
+    let counts = run_all(runs, number("SIMULATE_STEPS", STEPS) / 4);
+    assert!(counts.transfers > 0, "{counts:?}");
+    for story in PortStory::ALL {
+        let seeds = first..first + 2 * number("SIMULATE_STORY_SEEDS", STORY_SEEDS);
+        let counts = run_all(seeds.map(|seed| run(seed, Some(Story::Port(story)))), u64::MAX);
+        assert!(counts.port_conflicts > 0, "{story:?} never reaches its conflict");
+        assert!(story != PortStory::MovedDeviceIgnoresProbes || counts.vacated_ports > 0);
+    }
 }
 
 /// `SIMULATE_FIRST` sets the first seed, and `SIMULATE_STORY_SEEDS` the number of seeds for each

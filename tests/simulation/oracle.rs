@@ -9,6 +9,7 @@
 
 use crate::ipv6::{POSITIONS_LEN, network};
 use crate::leased::{Leased, device};
+use crate::packets::CIRCUIT_ID;
 use replication_ledger::{
     BindingState, ClientKey, JournalRecord, LeaseKey, LedgerView, Merged, Octets, ReferenceTable,
     Vpn,
@@ -58,6 +59,8 @@ pub(crate) struct Oracle {
     live: Vec<Vec<Promise>>,
     /// The time at which each router last forgot its leases. Their promises still count.
     pub(crate) reset_at: BTreeMap<ClientKey, i64>,
+    /// The port of each device, in runs in which addresses belong to ports.
+    pub(crate) ports: BTreeMap<ClientKey, u8>,
     /// True after a false partner-down. Then both sides may promise one address to two clients, but
     /// each such conflict must be recorded.
     pub(crate) falsely_asserted: bool,
@@ -215,7 +218,7 @@ impl Oracle {
                             && !has_newer(member, merged(member), address_of(number))
                     }
                 };
-                if due && !tolerant && !is_kept(table, number, promise, now) {
+                if due && !tolerant && !self.is_kept(table, number, promise, now) {
                     let found = address_of(number).binding(table);
                     return Err(format!(
                         "the promise of {} is not in the state at {index}: {promise:?}\n  {found:?}",
@@ -351,7 +354,7 @@ impl Oracle {
                     Leased::of(kept.address, kept.ipv6.as_deref()) == address
                         && device(&kept.client, &kept.hardware) == promise.client
                 });
-                if !shown && !is_kept(table, number, promise, now) {
+                if !shown && !self.is_kept(table, number, promise, now) {
                     let found = address.binding(table);
                     return Err(format!(
                         "the promise of {address} is neither kept nor shown as a conflict: {promise:?}\n  {found:?}"
@@ -386,18 +389,21 @@ impl Oracle {
             .filter(|(at, _)| reset_at.is_none_or(|reset_at| at > reset_at))
             .map(|(_, number)| address_of(number))
     }
-}
 
-/// True if the ledger has the address for this client, and did not end the promise early.
-fn is_kept(table: &ReferenceTable, number: usize, promise: &Promise, now: i64) -> bool {
-    let Some(binding) = address_of(number).binding(table) else { return false };
-    let soon_over = promise.over <= now + CLOCK_ERROR_MILLIS;
-    device(&binding.client, &binding.hardware) == promise.client
-        && match binding.state {
-            BindingState::Active | BindingState::Declined | BindingState::Reset => true,
-            BindingState::Expired => soon_over,
-            // The oracle has already removed promises that the client gave up.
-            BindingState::Released => soon_over,
-            BindingState::Free => false,
-        }
+    /// True if the ledger has the address for this client, and did not end the promise early.
+    fn is_kept(&self, table: &ReferenceTable, number: usize, promise: &Promise, now: i64) -> bool {
+        let Some(binding) = address_of(number).binding(table) else { return false };
+        let soon_over = promise.over <= now + CLOCK_ERROR_MILLIS;
+        // [AV-Q16] A merge may keep the other device that was on the port.
+        let is_on_port = |port: &u8| binding.relay_sub_option(CIRCUIT_ID) == Some(&[*port]);
+        (device(&binding.client, &binding.hardware) == promise.client
+            || self.ports.get(&promise.client).is_some_and(is_on_port))
+            && match binding.state {
+                BindingState::Active | BindingState::Declined | BindingState::Reset => true,
+                BindingState::Expired => soon_over,
+                // The oracle has already removed promises that the client gave up.
+                BindingState::Released => soon_over,
+                BindingState::Free => false,
+            }
+    }
 }

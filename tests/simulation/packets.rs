@@ -14,7 +14,7 @@ use replication_member::{Event, GatedOutcome, Observation, Proposer};
 use server_rules::{
     Answer, Arrival, DecisionContext, DropReason, Findings, HeldAck, HeldAcks, Intent, MemberFacts,
     NetworkIndex, ParsedMessage, PendingReply, Repeated, Revocation, answer, decide, encode_reply,
-    repeat,
+    quarantine, repeat,
 };
 use server_wire::{Header, Message, MessageType, MessageWriter, Op, OptionCode};
 use std::cell::Cell;
@@ -213,7 +213,13 @@ impl World {
         let mut reply = Vec::new();
         let intent = match is_beyond_rate {
             false => match decide(&parsed, arrival, &context, &mut offers) {
-                // No host answers a probe, so safety does not depend on one.
+                // The address of a running device is only kept from this client. A quarantine would
+                // be a promise that the oracle does not know.
+                Intent::Probe(probe) if self.answers_probe(probe.address) => {
+                    quarantine(probe.address, &context, &mut offers);
+                    Ok(decide(&parsed, arrival, &context, &mut offers))
+                }
+                // Outside the runs with ports no host answers, so safety does not depend on a probe.
                 Intent::Probe(probe) => {
                     offers.probed(probe.address);
                     Ok(decide(&parsed, arrival, &context, &mut offers))
@@ -229,7 +235,10 @@ impl World {
                 None => Err(Decided::Nothing),
             },
         };
-        let Findings { starved, revocation, .. } = context.findings.get();
+        let Findings { starved, revocation, left_address, .. } = context.findings.get();
+        let left = left_address
+            .filter(|left| self.ports.is_some() && !self.answers_probe(left.probe().address));
+        let end_of_left = left.and_then(|left| left.end(&context));
         let decided = match intent {
             Ok(Intent::Reply(plan)) => {
                 encode_reply(&plan, &mut reply);
@@ -248,6 +257,9 @@ impl World {
         self.nodes[me].offers = offers;
         if matches!(decided, Decided::Reply(_)) {
             self.revoke(me, revocation);
+        }
+        if let Some(end) = end_of_left {
+            self.end_left_lease(me, end);
         }
         for pool in starved.iter() {
             self.late_events.push((me, Event::Observed(Observation::Starved(pool))));

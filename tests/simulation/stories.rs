@@ -12,6 +12,7 @@ use crate::devices::DeviceStory;
 use crate::ipv6::stories::Story6;
 use crate::leasequery::stories::QueryStory;
 use crate::oracle::{ADDRESSES_LEN, HOSTS_LEN, address_of};
+use crate::ports::PortStory;
 use crate::raft::Message;
 use crate::world::{World, trace};
 use replication_ledger::{Command, LedgerView, MemberId, Role};
@@ -118,6 +119,8 @@ pub(crate) enum Story {
     Device(DeviceStory),
     /// A story for the requestors, which is never part of a random run.
     Query(QueryStory),
+    /// A story in which addresses belong to ports, which is never part of a random run.
+    Port(PortStory),
 }
 
 impl Story {
@@ -181,12 +184,13 @@ impl Story {
             Story::Ipv6(story) => format!("{story:?}"),
             Story::Device(story) => format!("{story:?}"),
             Story::Query(story) => format!("{story:?}"),
+            Story::Port(story) => format!("{story:?}"),
             _ => format!("{self:?}"),
         }
     }
 
     pub(crate) fn named(name: &str) -> Option<Story> {
-        Story::with_ipv6().find(|story| story.name() == name)
+        Story::with_ipv6().chain(PortStory::ALL.map(Story::Port)).find(|story| story.name() == name)
     }
 }
 
@@ -246,6 +250,7 @@ impl World {
             Story::Ipv6(story) => self.play_story6(story),
             Story::Device(story) => self.play_device_story(story),
             Story::Query(story) => self.play_query_story(story),
+            Story::Port(story) => self.play_port_story(story),
         };
         trace!(
             self,

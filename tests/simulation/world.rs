@@ -64,6 +64,8 @@ pub(crate) struct World {
     pub(crate) packets: Option<Packets>,
     /// Set if messages are copied, and clients move and restart.
     pub(crate) churn: Option<Churn>,
+    /// Set in runs in which addresses belong to ports.
+    pub(crate) ports: Option<crate::ports::Declaration>,
     /// Proposals that a connection delays for longer than any timeout, each with the time at which it
     /// was sent.
     pub(crate) held_back: Vec<(i64, Envelope)>,
@@ -137,6 +139,10 @@ pub(crate) struct Counts {
     pub(crate) leases6: u64,
     /// Proposed transfers of a lease to a new identity.
     pub(crate) transfers: u64,
+    /// Proposed ends of leases whose devices have moved.
+    pub(crate) vacated_ports: u64,
+    /// Conflicts that a story with ports has caused on purpose.
+    pub(crate) port_conflicts: u64,
     pub(crate) converged: u64,
     pub(crate) histories: u64,
     /// Checks of invariant 7 in which the client was served.
@@ -185,6 +191,7 @@ impl World {
             late_promises: Vec::new(),
             packets: None,
             churn: None,
+            ports: None,
             clients: clients.collect(),
             under_way: Vec::new(),
             held_back: Vec::new(),
@@ -357,6 +364,8 @@ impl Counts {
         self.lines += other.lines;
         self.leases6 += other.leases6;
         self.transfers += other.transfers;
+        self.vacated_ports += other.vacated_ports;
+        self.port_conflicts += other.port_conflicts;
         self.converged += other.converged;
         self.histories += other.histories;
         self.served += other.served;
