@@ -217,3 +217,14 @@ fn a_member_alone_keeps_vpns_apart_and_so_does_its_merge() -> Result<()> {
     }
     Ok(())
 }
+
+// proves [H-18]
+#[test]
+fn the_reply_to_a_relayed_inform_from_a_vpn_goes_to_the_relay_agent() -> Result<()> {
+    let cluster = Cluster::start_with(1, false, &network())?;
+    let (relay, client) = (cluster.relay(1, 0)?, Client::new(1).within(VPNS[1].1));
+    let address = client.obtain(&relay)?.yiaddr;
+    let reply = relay.exchange(&client.inform(address), TIMEOUT)?;
+    ensure!((reply.kind(), reply.ciaddr) == (kind::ACK, address), "{reply:?}");
+    Ok(())
+}

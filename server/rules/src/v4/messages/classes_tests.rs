@@ -46,6 +46,18 @@ fn fate(fixture: &mut Fixture, ask: Ask) -> Result<MessageType, DropReason> {
     fixture.serve(&ask).map(|reply| reply.message_type)
 }
 
+#[test]
+fn a_class_pool_in_a_later_subnet_of_the_link_comes_before_unrestricted_pools() {
+    let mut settings = settings();
+    settings.classes = vec![Class::new("phones", is(USER_CLASS, b"phone"))];
+    let second = &mut settings.subnets[1];
+    second.pool_rules = vec![PoolRules { classes: vec![0], ..PoolRules::new(second.pools[0]) }];
+    let mut fixture = Fixture::with_settings(settings);
+    let mut offered = |ask| fixture.serve(&ask).expect("an offer").header.yiaddr;
+    assert_eq!(offered(phone(Ask::discover(1))), ip("10.0.1.10"));
+    assert_eq!(offered(Ask::discover(2)), ip("10.0.0.10"));
+}
+
 // proves [H-37] [H-38]
 #[test]
 fn the_nearest_place_that_says_something_counts() {
