@@ -213,6 +213,7 @@ page docs/operate/hosts.md "Assign a boot file"
 page docs/operate/hosts.md "Reserve a fixed address"
 page docs/operate/hosts.md "Set a lease time and an iPXE script"
 page docs/operate/hosts.md "Block a client"
+page docs/operate/ports.md "Reserve an address for a port"
 page docs/operate/subnets.md "IPv6 subnets and prefix pools"
 page docs/operate/hosts.md "Reserve an IPv6 address and prefix"
 # The files of old servers of both families. One client has an address of the subnet above.
