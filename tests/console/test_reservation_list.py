@@ -82,6 +82,7 @@ def test_export_can_be_imported_again(own_site, admin):
         {"name": "branch", "mac": "02:00:00:00:cc:01", "address": "10.24.4.11", "ipv6": ipv6, "note": '-2, "a"'},
         {"name": "guest", "mac": "02:00:00:00:cc:02", "vpn": "guests", "options": {"domain-name": "lab.example"}},
         {"name": "port", "circuit-id": ["eth 0/1"], "subnet": "10.24.4.0/24", "boot": {"file": "gold.cm"}},
+        {"name": "till", "key": ["switch-port=sw1,eth 0/2"], "address": "10.24.4.12", "transfer": True},
         {"name": "x" * 120, "mac": "02:00:00:00:cc:03", "blocked": True, "note": HOSTILE},
     ]
     own_site.post("/v1/hosts", entries)
@@ -95,8 +96,8 @@ def test_export_can_be_imported_again(own_site, admin):
     assert admin.column("Preview", "Name") == [entry["name"] for entry in entries]
     admin.check("reservations-import")
     admin.tick("Replace existing")
-    admin.press("Import 4 reservations")
-    admin.see("Imported 4 reservations: 0 new or changed.")
+    admin.press("Import 5 reservations")
+    admin.see("Imported 5 reservations: 0 new or changed.")
 
 
 def test_import_reports_errors_and_previews_the_largest_file(own_site, admin):

@@ -238,3 +238,15 @@ def test_error_names_its_field(console):
         console.see(f"Could not save the reservation. {label}: ")
         assert console.find(label).get_attribute("aria-invalid") == "true"
         console.fill(label, valid)
+
+
+def test_form_reserves_an_address_for_a_switch_port(site, console):
+    console.open("reservation")
+    console.fill("Name", "till")
+    console.fill("IPv4 address", "10.24.4.44")
+    console.press("Other identifiers, subnet and VPN")
+    console.fill("Named key", "switch-port=sw1,Gi1/0/7")
+    console.tick("Transfer the IPv4 lease")
+    save(console, "till")
+    host = stored(site, "till")
+    assert (host["key"], host["transfer"]) == (["switch-port=sw1,Gi1/0/7"], True)
