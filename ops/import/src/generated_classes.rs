@@ -72,11 +72,13 @@ impl GeneratedClasses {
         }
     }
 
-    /// Gives a host its settings. It gets conditional ones and lease times by a class.
+    /// Gives a host its settings. Conditional ones, lease times and computed boot fields need a
+    /// class.
     pub(crate) fn for_host(&mut self, host: &mut Host, all: Parameters, report: &mut ImportReport) {
         let all = with_script(all);
         let (fixed, _) = all.split();
         host.parameters = Parameters { lease: LeaseTimes::default(), ..fixed };
+        host.parameters.boot.computed.clear();
         let rest = Parameters { when: all.when.clone(), ..all.beside(&host.parameters) };
         if rest == Parameters::default() {
             return;
@@ -89,6 +91,7 @@ impl GeneratedClasses {
             times.dedup();
             let name = self.free_name(&match rest.when.first() {
                 Some(when) => format!("hosts-{}", when.place.line),
+                None if times.is_empty() => format!("hosts-{}", host.place.line),
                 None => format!("lease-{}", times.join("-")),
             });
             host.classes.insert(name.clone());
@@ -98,10 +101,11 @@ impl GeneratedClasses {
             self.of_hosts.push((rest, name));
         } else {
             host.parameters = Parameters { lease: LeaseTimes::default(), when: Vec::new(), ..all };
-            let advice = "This host's conditional settings and lease times were not imported, \
-                because each such host needs a class and the number of classes is limited. If \
-                needed, set the host's lease time (`lease`) and boot script (`boot.script`) in \
-                hosts.jsonl.";
+            host.parameters.boot.computed.clear();
+            let advice = "This host's conditional settings, lease times and computed boot fields \
+                were not imported, because each such host needs a class and the number of classes \
+                is limited. If needed, set the host's lease time (`lease`) and boot script \
+                (`boot.script`) in hosts.jsonl.";
             report.missing(&host.place, &format!("host {}", host.name), advice);
         }
     }

@@ -1,7 +1,8 @@
 //! The host file: the clients that the operator knows.
 
+use crate::keys::{KeyId, Keys};
 use crate::network::Network;
-use crate::options::Definitions;
+use crate::options::{Definitions, octets_text};
 use crate::parameters::Parameters;
 use crate::prefix::Prefix;
 use crate::report::{FileLine, ImportReport};
@@ -25,6 +26,8 @@ pub(crate) enum KeyKind {
     SubscriberId,
     RelayId,
     Duid,
+    /// A `[[key]]`.
+    Named(KeyId),
 }
 
 impl KeyKind {
@@ -38,6 +41,7 @@ impl KeyKind {
             KeyKind::SubscriberId => "subscriber-id",
             KeyKind::RelayId => "relay-id",
             KeyKind::Duid => "duid",
+            KeyKind::Named(_) => "key",
         }
     }
 }
@@ -61,6 +65,8 @@ pub(crate) struct Host {
     pub(crate) blocked: bool,
     /// The old server gives the address to whichever device has one of the keys.
     pub(crate) ignores_leases: bool,
+    /// False if it replaces a class, whose clients were not `known` to the old server.
+    pub(crate) is_known: bool,
     pub(crate) note: Option<String>,
     pub(crate) ipv6: Option<Box<Host6>>,
 }
@@ -83,6 +89,8 @@ struct HostLine<'h> {
     subscriber_id: Vec<String>,
     #[serde(rename = "relay-id", skip_serializing_if = "Vec::is_empty")]
     relay_id: Vec<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    key: Vec<String>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     transfer: bool,
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
@@ -116,19 +124,29 @@ impl Host {
             classes: BTreeSet::new(),
             blocked: false,
             ignores_leases: false,
+            is_known: true,
             note: None,
             ipv6: None,
         }
     }
 
     /// Returns the line of the host file, without its end of line.
-    pub(crate) fn line(&self, definitions: &Definitions) -> String {
+    pub(crate) fn line(&self, definitions: &Definitions, named: &Keys) -> String {
         let keys = |kind| {
             let own = self.keys.iter().filter(move |(own, _)| *own == kind);
             own.map(|(kind, octets)| key_text(*kind, octets)).collect()
         };
-        let of_device = [KeyKind::Mac, KeyKind::ClientId, KeyKind::Duid];
-        let has_line = self.keys.iter().any(|(kind, _)| !of_device.contains(kind));
+        let has_line = self.keys.iter().any(|(kind, _)| match kind {
+            KeyKind::Mac | KeyKind::ClientId | KeyKind::Duid => false,
+            KeyKind::Named(key) => named.get(*key).is_line(),
+            _ => true,
+        });
+        let key = self.keys.iter().filter_map(|(kind, octets)| match kind {
+            KeyKind::Named(key) => {
+                Some(format!("{}={}", named.get(*key).name, key_text(*kind, octets)))
+            }
+            _ => None,
+        });
         let line = HostLine {
             name: &self.name,
             subnet: self.subnet.map(|subnet| subnet.to_string()),
@@ -138,6 +156,7 @@ impl Host {
             remote_id: keys(KeyKind::RemoteId),
             subscriber_id: keys(KeyKind::SubscriberId),
             relay_id: keys(KeyKind::RelayId),
+            key: key.collect(),
             transfer: self.ignores_leases && has_line && !self.addresses.is_empty(),
             address: &self.addresses,
             hostname: self.host_name.as_deref(),
@@ -152,12 +171,24 @@ impl Host {
         serde_json::to_string(&line).unwrap_or_default()
     }
 
+    /// True if it gives its client more than classes.
+    pub(crate) fn has_settings(&self) -> bool {
+        let has_ipv6 =
+            |own: &Host6| !own.leases.is_empty() || !own.options.is_empty() || own.valid.is_some();
+        !self.addresses.is_empty()
+            || self.parameters != Parameters::default()
+            || self.host_name.is_some()
+            || self.blocked
+            || self.ipv6.as_deref().is_some_and(has_ipv6)
+    }
+
     /// True if the hosts differ only in their names, keys and addresses.
     pub(crate) fn is_alike(&self, other: &Host) -> bool {
         self.host_name == other.host_name
             && self.parameters == other.parameters
             && self.classes == other.classes
             && self.blocked == other.blocked
+            && self.is_known == other.is_known
     }
 }
 
@@ -167,6 +198,7 @@ pub(crate) fn key_text(kind: KeyKind, octets: &[u8]) -> String {
     match kind {
         KeyKind::Mac | KeyKind::ClientId | KeyKind::Duid => hexadecimal(octets),
         _ if is_text && !octets.starts_with(b"0x") => String::from_utf8_lossy(octets).into_owned(),
+        KeyKind::Named(_) => octets_text(octets),
         _ => format!("0x{}", hexadecimal(octets)),
     }
 }

@@ -12,6 +12,7 @@
 //! Every statement is either imported or in the [`ImportReport`], with advice. The new files must
 //! pass `leasehold config check`, and `validation` checks the hosts and leases against them.
 
+mod boot;
 mod cases;
 mod condition;
 mod dns_keys;
@@ -23,6 +24,7 @@ mod hosts;
 mod isc;
 mod kea;
 mod kea_names;
+mod keys;
 mod leases;
 pub mod limits;
 mod names;
@@ -34,6 +36,8 @@ mod prefix;
 mod report;
 mod settle;
 mod sources;
+mod subscribers;
+mod term;
 mod toml_text;
 mod v6;
 mod validation;

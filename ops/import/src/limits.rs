@@ -23,3 +23,11 @@ pub const TRIALS_MAX: usize = 1024;
 pub const HOST_TAG_CLASSES_MAX: usize = 10;
 /// The most ranges in which the options of a dnsmasq host without an address are compared.
 pub const COMPARED_RANGES_MAX: usize = 16;
+/// The most classes that stay if hosts can replace them, and the most classes for the settings that
+/// several subscribers share.
+pub const KEPT_CLASSES_MAX: usize = 64;
+/// The longest constant that an expression may produce, in octets.
+pub const CONSTANT_LEN_MAX: usize = 4096;
+pub(crate) const KEYS_MAX: usize = 8;
+pub(crate) const VALUE_OPERATIONS_MAX: usize = 64;
+pub(crate) const VALUE_DEPTH_MAX: usize = 8;

@@ -1,6 +1,7 @@
 //! The new network.toml: its parts, and their text.
 
 use crate::condition::Condition;
+use crate::keys::Keys;
 use crate::options::Definitions;
 use crate::parameters::Parameters;
 use crate::prefix::Prefix;
@@ -23,6 +24,7 @@ const LIKE_BEFORE: &str = "\n# The old server had no lease limits per subscriber
 pub(crate) struct Network {
     pub(crate) parameters: Parameters,
     pub(crate) definitions: Definitions,
+    pub(crate) keys: Keys,
     pub(crate) classes: Vec<Class>,
     pub(crate) shared: Vec<SharedNetwork>,
     pub(crate) subnets: Vec<Subnet>,
@@ -199,6 +201,7 @@ impl Network {
         }
         let mut writer =
             SectionWriter { text, definitions: &self.definitions, comments: &self.comments };
+        self.keys.write(&mut writer);
         for class in &self.classes {
             class.write(&mut writer);
         }

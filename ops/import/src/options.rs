@@ -1,13 +1,14 @@
 //! The options of the new configuration, and their text in `options`.
 
 use crate::option_type::ValueType;
+use crate::term::Term;
 use serde_json::{Map, Value, json};
 use server_wire::options::format::hexadecimal;
 use server_wire::{Format, OptionCode, PART_LEN_MAX, VendorBlocks};
 use std::collections::BTreeMap;
 
 /// The sub-options by their codes.
-pub(crate) type SubOptions = BTreeMap<u8, Vec<u8>>;
+pub(crate) type SubOptions = BTreeMap<u8, Term>;
 
 /// The code space of a definition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -23,6 +24,8 @@ pub(crate) enum Space {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum OptionData {
     Octets(Vec<u8>),
+    /// A value that is not constant.
+    Computed(Term),
     /// Option 43.
     Vendor(SubOptions),
     /// Option 125, by enterprise number.
@@ -52,6 +55,15 @@ impl OptionSetting {
     /// Returns an option that is sent as usual.
     pub(crate) fn usual(octets: impl Into<Vec<u8>>) -> OptionSetting {
         OptionSetting { data: OptionData::Octets(octets.into()), sending: Sending::Usual }
+    }
+
+    /// Returns an option that is sent as usual, and whose value may be computed.
+    pub(crate) fn of_term(value: Term) -> OptionSetting {
+        match value {
+            Term::Absent => OptionSetting::NEVER,
+            Term::Constant(octets) => OptionSetting::usual(octets),
+            _ => OptionSetting { data: OptionData::Computed(value), sending: Sending::Usual },
+        }
     }
 }
 
@@ -134,7 +146,8 @@ impl Definitions {
             name = format!("option-{code}");
         }
         // An empty value removes the one of an outer level.
-        let is_empty = setting.data.octets().is_empty() && known.or(own) != Some(Format::Flag);
+        let whole = setting.data.term();
+        let is_empty = whole.constant() == Some(&[]) && known.or(own) != Some(Format::Flag);
         if setting.sending == Sending::Never || is_empty {
             let table = match is_unknown {
                 true => json!({"code": code, "send": "never"}),
@@ -144,6 +157,7 @@ impl Definitions {
         }
         let plain = match &setting.data {
             OptionData::Octets(octets) => known.or(own).and_then(|format| value_of(format, octets)),
+            OptionData::Computed(_) => None,
             OptionData::Vendor(space) => self.sub_options(Space::Vendor, space).map(Value::Object),
             OptionData::Enterprises(spaces) => {
                 let table = spaces.iter().map(|(enterprise, space)| {
@@ -160,16 +174,21 @@ impl Definitions {
             }
             Some(value) => value,
             // `send` distinguishes this table from one with sub-options.
-            None => {
-                json!({"code": code, "value": octets_text(&setting.data.octets()), "send": send})
-            }
+            None => match whole.constant() {
+                Some(octets) => json!({"code": code, "value": octets_text(octets), "send": send}),
+                None => computed_entry(&whole, is_unknown.then_some(code.into()), setting.sending),
+            },
         };
         (name, value)
     }
 
     /// Returns `None` if one of them cannot be written separately.
     fn sub_options(&self, space: Space, options: &SubOptions) -> Option<Map<String, Value>> {
-        let entry = |(code, octets): (&u8, &Vec<u8>)| {
+        let entry = |(code, value): (&u8, &Term)| {
+            let Some(octets) = value.constant() else {
+                let name = self.find(space, *code).map(|known| known.name.clone());
+                return Some((name.unwrap_or_else(|| code.to_string()), value.compute()));
+            };
             if octets.is_empty() || octets.len() > PART_LEN_MAX || *code == u8::MAX {
                 return None;
             }
@@ -184,15 +203,30 @@ impl Definitions {
             };
             Some((code.to_string(), value))
         };
-        options.iter().map(entry).collect()
+        // With a computed sub-option, the option has no raw form to fall back on.
+        let raw = |(code, value): (&u8, &Term)| {
+            has_computed(options).then(|| (code.to_string(), value.compute()))
+        };
+        options.iter().map(|option| entry(option).or_else(|| raw(option))).collect()
     }
 }
 
 impl OptionData {
-    /// Returns the value as it is sent.
+    /// Returns the whole value. It is absent if a sub-option is computed.
+    pub(crate) fn term(&self) -> Term {
+        match self {
+            OptionData::Computed(value) => value.clone(),
+            OptionData::Vendor(space) if has_computed(space) => Term::Absent,
+            OptionData::Enterprises(spaces) if spaces.values().any(has_computed) => Term::Absent,
+            _ => self.octets().into(),
+        }
+    }
+
+    /// Returns the value as it is sent, without its computed parts.
     pub(crate) fn octets(&self) -> Vec<u8> {
         match self {
             OptionData::Octets(octets) => octets.clone(),
+            OptionData::Computed(_) => Vec::new(),
             OptionData::Vendor(space) => encode_sub_options(space),
             OptionData::Enterprises(spaces) => {
                 let mut data = Vec::new();
@@ -210,25 +244,40 @@ impl OptionData {
     }
 }
 
+fn has_computed(space: &SubOptions) -> bool {
+    space.values().any(|value| value.constant().is_none())
+}
+
+/// Returns the entry of a computed option. `code` is for an option that has no name.
+pub(crate) fn computed_entry(value: &Term, code: Option<u16>, sending: Sending) -> Value {
+    let mut entry = if sending == Sending::Never { json!({}) } else { value.compute() };
+    if let Some(code) = code {
+        entry["code"] = json!(code);
+    }
+    match sending {
+        Sending::Usual => {}
+        Sending::Always => entry["send"] = json!("always"),
+        Sending::Never => entry["send"] = json!("never"),
+    }
+    entry
+}
+
 /// Returns octets as in options and identifiers.
 pub(crate) fn octets_text(octets: &[u8]) -> String {
     format!("0x{}", hexadecimal(octets).replace(':', ""))
 }
 
-/// Returns codes, lengths and values.
+/// Returns the codes, lengths and values of the constant sub-options.
 pub(crate) fn encode_sub_options(space: &SubOptions) -> Vec<u8> {
-    let fitting = space.iter().filter(|(_, value)| value.len() <= PART_LEN_MAX);
+    let constants = space.iter().filter_map(|(code, value)| Some((code, value.constant()?)));
+    let fitting = constants.filter(|(_, value)| value.len() <= PART_LEN_MAX);
     // The length is at most 255, so it fits.
-    fitting.flat_map(|(code, value)| [&[*code, value.len() as u8], &value[..]].concat()).collect()
+    fitting.flat_map(|(code, value)| [&[*code, value.len() as u8], value].concat()).collect()
 }
 
 /// Returns the advice for an option that the server writes itself.
 pub(crate) fn written_by_server(code: u8) -> Option<&'static str> {
     Some(match code {
-        12 => {
-            "The host name option can be set only in a host reservation. Use `leasehold host \
-                 set NAME --hostname …`."
-        }
         51 => "The lease time cannot be set as an option. Set it in the `lease` section.",
         54 => "The server identifier is configured per server. Set `server_id` in member.toml.",
         58 | 59 => "To configure T1 and T2, set `renew` and `rebind` in the `lease` section.",

@@ -1,6 +1,7 @@
 //! The settings that every level of a configuration can have: lease times, boot fields, options,
 //! rules for clients.
 
+pub(crate) use crate::boot::Boot;
 use crate::condition::Condition;
 use crate::options::{Definitions, Options};
 use crate::report::{FileLine, ImportReport};
@@ -8,7 +9,6 @@ use ops_config::limits::CLASSES_MAX;
 use ops_config::value::display_lease_time;
 use ops_config_file::value::display_duration;
 use serde_json::{Map, Value, json};
-use std::net::Ipv4Addr;
 
 /// The longest lease time in network.toml, in seconds: 7101 weeks.
 const SECONDS_MAX: u32 = 7101 * 7 * 86_400;
@@ -38,15 +38,6 @@ pub(crate) struct LeaseTimes {
     pub(crate) quarantine: Option<u32>,
     /// The default is moved between the limits of each client.
     pub(crate) fits_default: bool,
-}
-
-/// The fields of the header that boot loaders read. An empty value empties that of outer levels.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Boot {
-    pub(crate) next_server: Option<Ipv4Addr>,
-    pub(crate) server_name: Option<String>,
-    pub(crate) file: Option<String>,
-    pub(crate) script: Option<String>,
 }
 
 /// The settings of one level.
@@ -148,53 +139,6 @@ impl LeaseTimes {
     }
 }
 
-impl Boot {
-    /// Returns the fields of a client that gets none.
-    pub(crate) fn empty() -> Boot {
-        let (next_server, text) = (Some(Ipv4Addr::UNSPECIFIED), Some(String::new()));
-        Boot { next_server, server_name: text.clone(), file: text, script: None }
-    }
-
-    /// Returns the fields that have the same value in both.
-    pub(crate) fn shared_with(&self, other: &Boot) -> Boot {
-        fn same<T: Clone + PartialEq>(own: &Option<T>, other: &Option<T>) -> Option<T> {
-            own.clone().filter(|_| own == other)
-        }
-        Boot {
-            next_server: same(&self.next_server, &other.next_server),
-            server_name: same(&self.server_name, &other.server_name),
-            file: same(&self.file, &other.file),
-            script: same(&self.script, &other.script),
-        }
-    }
-
-    pub(crate) fn within(&self, outer: &Boot) -> Boot {
-        Boot {
-            next_server: self.next_server.or(outer.next_server),
-            server_name: self.server_name.clone().or_else(|| outer.server_name.clone()),
-            file: self.file.clone().or_else(|| outer.file.clone()),
-            script: self.script.clone().or_else(|| outer.script.clone()),
-        }
-    }
-
-    pub(crate) fn table(&self) -> Map<String, Value> {
-        let address =
-            |ip: Ipv4Addr| if ip.is_unspecified() { String::new() } else { ip.to_string() };
-        let fields = [
-            ("next_server", self.next_server.map(address)),
-            ("server_name", self.server_name.clone()),
-            ("file", self.file.clone()),
-            ("script", self.script.clone()),
-        ];
-        let given = fields.into_iter().filter_map(|(key, value)| Some((key, value?)));
-        let (empty, set): (Vec<_>, Vec<_>) = given.partition(|(_, value)| value.is_empty());
-        let without =
-            (!empty.is_empty()).then(|| ("without", empty.iter().map(|it| it.0).collect()));
-        let set = set.into_iter().map(|(key, value)| (key, json!(value)));
-        set.chain(without).map(|(key, value)| (key.to_owned(), value)).collect()
-    }
-}
-
 impl Parameters {
     /// Returns the settings of one level from its steps, of which the last one counts most.
     pub(crate) fn of_steps(steps: impl DoubleEndedIterator<Item = When>) -> Parameters {
@@ -244,15 +188,16 @@ impl Parameters {
             max: unless(&self.lease.max, &other.lease.max),
             ..LeaseTimes::default()
         };
-        let boot = Boot {
-            next_server: unless(&self.boot.next_server, &other.boot.next_server),
-            server_name: unless(&self.boot.server_name, &other.boot.server_name),
-            file: unless(&self.boot.file, &other.boot.file),
-            script: unless(&self.boot.script, &other.boot.script),
-        };
+        let boot = self.boot.beside(&other.boot);
         let mut options = self.options.clone();
         options.retain(|code, _| !other.options.contains_key(code));
         Parameters { lease, boot, options, ..Parameters::default() }
+    }
+
+    /// Returns a value for each option, boot field and lease time that some client gets.
+    pub(crate) fn flattened(&self) -> Parameters {
+        let own = self.beside(&Parameters::default());
+        self.when.iter().fold(own, |all, when| all.within(&when.parameters.flattened()))
     }
 
     /// Returns the values for all clients: those that no condition changes, and the others.

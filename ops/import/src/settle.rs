@@ -9,6 +9,7 @@ use crate::leases::Leases;
 use crate::network::{Class, Network, Pool, Subnet};
 use crate::parameters::{LeaseTimes, Parameters};
 use crate::report::{FileLine, ImportReport};
+use crate::subscribers::differences::report_hidden_hosts;
 use crate::v6;
 use ops_config::limits::{CLASSES_MAX, CONDITIONALS_MAX};
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,13 +27,20 @@ impl Network {
     /// Settles all parts, and returns their texts. `now` is in seconds since 1970.
     pub(crate) fn into_import(
         mut self,
-        generated: GeneratedClasses,
-        hosts: Vec<Host>,
+        mut generated: GeneratedClasses,
+        mut hosts: Vec<Host>,
         (mut leases, now): (Leases, i64),
         mut report: ImportReport,
     ) -> Import {
         let own = std::mem::take(&mut self.classes);
-        self.classes = generated.first.into_iter().chain(own).chain(generated.last).collect();
+        self.classes =
+            generated.first.drain(..).chain(own).chain(generated.last.drain(..)).collect();
+        if self.classes.len() > CLASSES_MAX {
+            self.fold_classes(&mut generated, &mut hosts, &mut report);
+        }
+        self.keep_subscribers_unknown(&mut generated, &mut hosts, &mut report);
+        report_hidden_hosts(&hosts, &self.keys, &mut report);
+        self.ipv6.iter().for_each(|ipv6| report_hidden_hosts(&ipv6.hosts, &self.keys, &mut report));
         self.settle(&hosts, &mut report);
         let prefixes: Vec<_> = self.subnets.iter().map(|subnet| subnet.prefix).collect();
         let mut hosts = hosts::settle(hosts, &self, &mut report);
@@ -44,8 +52,10 @@ impl Network {
             None => v6::leases::leave_out(&mut leases.ipv6, now, &mut report),
         };
         hosts::name(&mut hosts);
-        let (hosts, places): (_, Vec<_>) =
-            hosts.into_iter().map(|host| (host.line(&self.definitions), host.place)).unzip();
+        let (hosts, places): (_, Vec<_>) = hosts
+            .into_iter()
+            .map(|host| (host.line(&self.definitions, &self.keys), host.place))
+            .unzip();
         Import { network: self.text(), has_ipv6: self.ipv6.is_some(), hosts, leases, report }
             .validated(&places)
     }
@@ -256,10 +266,12 @@ pub(crate) fn settle_classes<'p>(
     let by_pool = pools.flat_map(|(names, place)| names.iter().map(move |name| (name, place)));
     let by_host = hosts.iter().flat_map(|host| host.classes.iter().map(|name| (name, &host.place)));
     absent.extend(by_pool.chain(by_host).map(|(name, place)| (name.clone(), place.clone())));
-    for (name, place) in absent.into_iter().filter(|(name, _)| !all.contains(name)) {
+    let undefined = absent.into_iter().rev().filter(|(name, _)| !all.contains(name));
+    let added = undefined.map(|(name, place)| {
         report.changed(&place, &format!("class {name}"), UNDEFINED_CLASS);
-        classes.insert(0, Class::new(name, &place, Condition::Nobody));
-    }
+        Class::new(name, &place, Condition::Nobody)
+    });
+    classes.splice(..0, added);
 }
 
 impl Subnet {

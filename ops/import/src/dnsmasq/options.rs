@@ -166,7 +166,7 @@ impl OptionLines {
         self.boots.push((
             line.place.clone(),
             filter,
-            Boot { next_server, server_name, file, script: None },
+            Boot { next_server, server_name, file, ..Boot::default() },
         ));
         Ok(())
     }
@@ -257,14 +257,14 @@ impl OptionLines {
                 next_server: octets(NEXT_SERVER).and_then(first),
                 server_name: octets(66).map(text),
                 file: octets(67).map(text),
-                script: None,
+                ..Boot::default()
             }
         });
         Boot {
             next_server: boot.next_server.or(setting.server).or(Some(Ipv4Addr::UNSPECIFIED)),
             server_name: Some(boot.server_name.unwrap_or_default()),
             file: Some(boot.file.unwrap_or_default()),
-            script: None,
+            ..Boot::default()
         }
     }
 
@@ -304,7 +304,7 @@ impl OptionLines {
                 Inside::Enterprise(number, part) => (enterprises.entry(*number).or_default(), part),
                 _ => continue,
             };
-            space.insert(*part, line.value.octets.clone());
+            space.insert(*part, line.value.octets.clone().into());
             is_forced |= line.is_forced;
         }
         let data = match code {

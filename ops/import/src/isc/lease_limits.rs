@@ -10,12 +10,12 @@
 use super::Importer;
 use super::classes::ClassDraft;
 use super::expression::Data;
-use crate::condition::{Condition, Part, Relation};
+use crate::condition::{Condition, Part};
 use crate::limits::GENERATED_CLASSES_MAX;
 use crate::network::Class;
 use ops_config::limits::CLASSES_MAX;
 use serde_json::Value;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 const ADDRESSES: &str = "addresses";
 const PER_REMOTE_ID: &str = "addresses_per_remote_id";
@@ -70,7 +70,7 @@ impl Importer<'_> {
             );
             let overlaps = limited
                 .iter()
-                .any(|(other, rivals)| other != position && !are_disjoint(clients, rivals));
+                .any(|(other, rivals)| other != position && !clients.excludes(rivals));
             let used = drafts.len() + self.generated.first.len() + self.generated.last.len();
             let room = GENERATED_CLASSES_MAX.saturating_sub(used);
             let limits = match overlaps {
@@ -250,39 +250,6 @@ fn tests_only(condition: &Condition, fields: &[&str]) -> bool {
         Condition::Not(inner) => tests_only(inner, fields),
         Condition::Exists(field) | Condition::Is(Part { field, .. }, ..) => {
             fields.contains(&&field.name[..])
-        }
-        Condition::Member(_) | Condition::Known | Condition::Nobody => false,
-    }
-}
-
-/// True if it is evident that no client satisfies both conditions.
-fn are_disjoint(one: &Condition, other: &Condition) -> bool {
-    use Condition::{All, Any, Exists, Is, Not};
-    match (one, other) {
-        (Not(inner), rest) | (rest, Not(inner)) if **inner == *rest => true,
-        (Any(row), rest) | (rest, Any(row)) => row.iter().all(|part| are_disjoint(part, rest)),
-        (All(row), rest) | (rest, All(row)) => row.iter().any(|part| are_disjoint(part, rest)),
-        (Not(inner), Is(part, ..)) | (Is(part, ..), Not(inner)) => {
-            matches!(&**inner, Exists(field) if *field == part.field)
-        }
-        (Is(part, relation, values), Is(other_part, other_relation, other_values)) => {
-            let is_anchored = |relation| matches!(relation, Relation::Among | Relation::StartsWith);
-            if (&part.field, part.start) != (&other_part.field, other_part.start)
-                || !(is_anchored(*relation) && is_anchored(*other_relation))
-            {
-                return false;
-            }
-            let are_complete = part.end == other_part.end
-                && (*relation, *other_relation) == (Relation::Among, Relation::Among);
-            let shortest = values.iter().chain(other_values).map(Vec::len).min();
-            let compared_len = shortest.filter(|_| !are_complete).unwrap_or(usize::MAX);
-            let ignores_case = part.ignores_case || other_part.ignores_case;
-            let compared = |value: &Vec<u8>| {
-                let prefix = &value[..compared_len.min(value.len())];
-                if ignores_case { prefix.to_ascii_lowercase() } else { prefix.to_vec() }
-            };
-            let taken: BTreeSet<Vec<u8>> = values.iter().map(compared).collect();
-            !other_values.iter().any(|value| taken.contains(&compared(value)))
         }
         _ => false,
     }

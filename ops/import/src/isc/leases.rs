@@ -124,7 +124,7 @@ fn lease(statement: &Statement<'_>) -> Option<Lease> {
                     }
                     name => name.and_then(relay_code).zip(octets(2)),
                 };
-                relay.extend(sub_option);
+                relay.extend(sub_option.map(|(code, value)| (code, value.into())));
             }
             _ => {}
         }

@@ -101,7 +101,7 @@ impl<'s> Run<'s, '_, '_> {
 fn sub_options(values: &SpaceValues<'_>) -> SubOptions {
     values
         .iter()
-        .filter_map(|(code, value)| Some((u8::try_from(*code).ok()?, value.to_vec())))
+        .filter_map(|(code, value)| Some((u8::try_from(*code).ok()?, value.to_vec().into())))
         .collect()
 }
 

@@ -2,9 +2,15 @@
 
 use super::parameters::Parameters6;
 use super::{Network6, vendor};
-use crate::condition::Condition;
+use crate::condition::{Condition, Field};
+use crate::generated_classes::GeneratedClasses;
 use crate::report::ImportReport;
+use crate::subscribers::differences::replace_known;
+use crate::term::Term;
 use ops_config::limits::CONDITIONALS_MAX;
+use std::mem::take;
+
+const NO_SUCH_FIELD: &str = "Leasehold expressions do not support this field for DHCPv6.";
 
 impl Network6 {
     /// Returns the global settings, and those of all subnets and pools.
@@ -13,6 +19,17 @@ impl Network6 {
             subnet.pools.iter_mut().map(|pool| &mut pool.parameters).chain([&mut subnet.parameters])
         });
         links.chain([&mut self.parameters])
+    }
+
+    /// Keeps the clients of hosts that replace classes unknown.
+    pub(super) fn keep_subscribers_unknown(&mut self) {
+        let (mut classes, mut hosts) = (take(&mut self.classes), take(&mut self.hosts));
+        let mut names = GeneratedClasses::default();
+        classes.iter().for_each(|class| names.reserve_name(&class.name));
+        let cases = self.levels().flat_map(|level| &mut level.when).map(|when| &mut when.condition);
+        let conditions = cases.chain(classes.iter_mut().map(|class| &mut class.condition));
+        let declared = replace_known(conditions.collect(), &mut hosts, &mut names);
+        (self.classes, self.hosts) = (declared.into_iter().chain(classes).collect(), hosts);
     }
 
     /// True if a class or a conditional setting depends on whether a client is known.
@@ -39,7 +56,7 @@ impl Network6 {
 }
 
 fn settle_level(level: &mut Parameters6, room: usize, report: &mut ImportReport) {
-    for mut when in std::mem::take(&mut level.when) {
+    for mut when in take(&mut level.when) {
         let translated = translate(&mut when.condition).and_then(|()| when.condition.text());
         let is_full = level.when.len() == room;
         match translated
@@ -59,22 +76,18 @@ fn settle_level(level: &mut Parameters6, room: usize, report: &mut ImportReport)
 ///
 /// # Errors
 /// A field has no equivalent. The text is for the operator.
-pub(super) fn translate(condition: &mut Condition) -> Result<(), String> {
+pub(crate) fn translate(condition: &mut Condition) -> Result<(), String> {
     *condition = vendor::rewrite(condition, vendor::by_enterprise);
-    let reason = || "Leasehold expressions do not support this field for DHCPv6.".to_owned();
-    is_for_ipv6(condition).then_some(()).ok_or_else(reason)
+    condition.reads_only(&is_for_ipv6).then_some(()).ok_or_else(|| NO_SUCH_FIELD.to_owned())
 }
 
-/// True if DHCPv6 has all fields of a condition.
-fn is_for_ipv6(condition: &Condition) -> bool {
-    let name = match condition {
-        Condition::All(row) | Condition::Any(row) => return row.iter().all(is_for_ipv6),
-        Condition::Not(inner) => return is_for_ipv6(inner),
-        Condition::Exists(field) => &field.name,
-        Condition::Is(part, ..) => &part.field.name,
-        Condition::Member(_) | Condition::Known | Condition::Nobody => return true,
-    };
-    ["option6.", "relay6.", "link-address", "network", "subnet"]
-        .iter()
-        .any(|it| name.starts_with(it))
+/// # Errors
+/// DHCPv6 lacks a field of the value. The text is for the operator.
+pub(crate) fn check_value(value: &Term) -> Result<(), String> {
+    value.reads_only(&is_for_ipv6).then_some(()).ok_or_else(|| NO_SUCH_FIELD.to_owned())
+}
+
+fn is_for_ipv6(field: &Field) -> bool {
+    let prefixes = ["option6.", "relay6.", "link-address", "network", "subnet", "duid", "fqdn."];
+    prefixes.iter().any(|prefix| field.name.starts_with(prefix))
 }

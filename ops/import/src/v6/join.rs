@@ -87,7 +87,7 @@ fn own_link(host: &Host, subnets: &[Subnet6]) -> Option<Link> {
 
 /// Returns a host that only makes this one's client known on other links, unless it is already.
 fn elsewhere(host: &Host, used: &mut UsedKeys) -> Option<Host> {
-    let keys = host.keys.iter().filter(|key| used.insert(((*key).clone(), None)));
+    let keys = host.keys.iter().filter(|key| host.is_known && used.insert(((*key).clone(), None)));
     let keys: BTreeSet<HostKey> = keys.cloned().collect();
     (!keys.is_empty()).then(|| Host {
         keys,

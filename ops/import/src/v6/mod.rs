@@ -3,7 +3,7 @@
 //! The importers of Kea and dhcpd fill a [`Network6`] as the old files have it. [`settle`] fits it
 //! to our rules and joins it with the IPv4 part.
 
-mod conditions;
+pub(crate) mod conditions;
 pub(crate) mod hosts;
 mod join;
 pub(crate) mod leases;

@@ -2,7 +2,8 @@
 
 use crate::condition::{Field, Kind};
 use crate::option_type::{Atom, Repeat, ValueType};
-use crate::options::{Sending, octets_text};
+use crate::options::{Sending, computed_entry, octets_text};
+use crate::term::Term;
 use serde_json::{Map, Value, json};
 use server_wire::Format as Format4;
 use server_wire::v6::{Format, OptionCode};
@@ -84,7 +85,7 @@ pub(crate) fn field(layer: &str, code: u16) -> Field {
 /// The options of one level, by enterprise number and code. Only those within option 17 have an
 /// enterprise number.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Options6(BTreeMap<Key, (Vec<u8>, Sending)>);
+pub(crate) struct Options6(BTreeMap<Key, (Term, Sending)>);
 
 type Key = (Option<u32>, u16);
 
@@ -97,28 +98,32 @@ impl Options6 {
         &mut self,
         enterprise: Option<u32>,
         code: u16,
-        octets: Vec<u8>,
+        value: impl Into<Term>,
         sending: Sending,
     ) -> Result<(), String> {
+        let value = value.into();
+        super::conditions::check_value(&value)?;
         let option = OptionCode(code);
         let is_refused = code == 0
             || matches!(option, OptionCode::PREFERENCE | OptionCode::VENDOR_OPTS)
             || !option.is_configurable();
-        let has_no_form =
-            option.definition().is_some_and(|known| plain(known.format, &octets).is_none());
+        let has_no_form = option
+            .definition()
+            .zip(value.constant())
+            .is_some_and(|(known, octets)| plain(known.format, octets).is_none());
         match enterprise {
             None if is_refused => Err(NOT_CONFIGURABLE.to_owned()),
             None if has_no_form && sending != Sending::Never => Err(format!(
                 "This is not a valid value for `{option}`. Set the correct value in `options6`."
             )),
-            Some(_) if sending == Sending::Never || octets.is_empty() => {
+            Some(_) if sending == Sending::Never || value.constant() == Some(&[]) => {
                 Err("Leasehold cannot suppress an individual vendor sub-option or send it with \
                     an empty value. In `vendor-opts`, list only the sub-options that these \
                     clients need."
                     .to_owned())
             }
             _ => {
-                self.0.insert((enterprise, code), (octets, sending));
+                self.0.insert((enterprise, code), (value, sending));
                 Ok(())
             }
         }
@@ -164,13 +169,20 @@ impl Options6 {
     /// Returns the table `options`.
     pub(super) fn table(&self) -> Value {
         let (mut table, mut vendors, mut of_vendors) = (Map::new(), Value::Null, Sending::Usual);
-        for ((enterprise, code), (octets, sending)) in &self.0 {
+        for ((enterprise, code), (value, sending)) in &self.0 {
             if let Some(enterprise) = enterprise {
-                vendors[enterprise.to_string()][code.to_string()] = json!(octets_text(octets));
+                vendors[enterprise.to_string()][code.to_string()] = value
+                    .constant()
+                    .map_or_else(|| value.compute(), |octets| json!(octets_text(octets)));
                 of_vendors = of_vendors.max(*sending);
                 continue;
             }
             let option = OptionCode(*code);
+            let Some(octets) = value.constant() else {
+                let code = option.definition().is_none().then_some(*code);
+                table.insert(option.to_string(), computed_entry(value, code, *sending));
+                continue;
+            };
             let value = match option.definition() {
                 Some(known) => {
                     with_sending(plain(known.format, octets).unwrap_or_default(), *sending)

@@ -17,6 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 impl Network {
     /// Adds the DHCPv6 part. `beside` has the zones, keys and comments of its old configuration.
+    /// If it has a `[[key]]`, its list must have started as a copy of this one's.
     pub(crate) fn add_ipv6(&mut self, mut ipv6: Network6, mut beside: Network) {
         let own = &mut ipv6.parameters.common;
         // `[clients6]` inherits these keys from `[clients]`, and the old servers shared nothing.
@@ -47,6 +48,9 @@ impl Network {
         dns.zones.append(&mut other.zones);
         dns.take_over = dns.take_over.or(other.take_over);
         dns.updates_on_renew |= other.updates_on_renew;
+        if !beside.keys.is_empty() {
+            self.keys = beside.keys;
+        }
         self.comments.append(&mut beside.comments);
         self.requestors.append(&mut beside.requestors);
         self.ipv6 = Some(ipv6);
@@ -73,6 +77,7 @@ impl Network6 {
             (true, false) => Known::OnOwnLink,
             (true, true) => Known::Everywhere,
         };
+        self.keep_subscribers_unknown();
         self.settle_classes(classes, report);
         lifetimes::settle(self, report);
         classes.append(&mut self.classes);

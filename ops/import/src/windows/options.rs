@@ -186,7 +186,7 @@ impl Importer<'_> {
             let mut space = SubOptions::new();
             for (clients, code, octets) in levels.iter().flat_map(|level| &level.of_vendors) {
                 if !space.contains_key(code) && oracle.holds(clients) {
-                    space.insert(*code, octets.clone());
+                    space.insert(*code, octets.clone().into());
                 }
             }
             (!space.is_empty()).then_some(OptionSetting {

@@ -64,7 +64,7 @@ impl Importer<'_> {
                 continue;
             }
             sending = sending.max(entry.sending);
-            vendors.entry(enterprise).or_default().insert(code, entry.octets);
+            vendors.entry(enterprise).or_default().insert(code, entry.octets.into());
         }
         if !vendors.is_empty() {
             options.insert(125, OptionSetting { data: OptionData::Enterprises(vendors), sending });
@@ -79,7 +79,7 @@ fn sub_options(octets: &[u8]) -> Option<SubOptions> {
     while let [code @ 1..=254, len, tail @ ..] = rest {
         let value;
         (value, rest) = tail.split_at_checked(usize::from(*len))?;
-        table.insert(*code, value.to_vec());
+        table.insert(*code, value.to_vec().into());
     }
     (encode_sub_options(&table) == octets).then_some(table)
 }
@@ -107,7 +107,7 @@ pub(super) fn boot(object: KeaObject<'_>, outer: &Scope<'_>) -> Boot {
         next_server: object.parse("next-server").filter(|it| is_set(it) || inherited.is_some()),
         server_name: text("server-hostname", 63),
         file: text("boot-file-name", 127),
-        script: None,
+        ..Boot::default()
     }
 }
 

@@ -1,18 +1,25 @@
 //! Conditions for clients, and their text in the language of docs/reference/classes.md.
 
+mod disjoint;
+mod text;
+
+pub(crate) use text::{comparison, octets, quoted};
+
 use crate::prefix::Prefix;
-use ops_config::limits::{EXPRESSION_DEPTH_MAX, EXPRESSION_LEN_MAX, EXPRESSION_QUESTIONS_MAX};
+use crate::term::{Term, Test};
+use ops_config::limits::EXPRESSION_QUESTIONS_MAX;
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::{Ipv4Addr, Ipv6Addr};
 
 /// A condition for a client.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Condition {
     All(Vec<Condition>),
     Any(Vec<Condition>),
     Not(Box<Condition>),
     Exists(Field),
     Is(Part, Relation, Vec<Vec<u8>>),
+    /// A test of a computed value. The methods of [`Term`] build it.
+    Value(Box<(Term, Test)>),
     Member(String),
     /// The client is a host.
     Known,
@@ -21,7 +28,7 @@ pub(crate) enum Condition {
 }
 
 /// The comparison of a field with values.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Relation {
     /// The field is one of the values.
     Among,
@@ -32,7 +39,7 @@ pub(crate) enum Relation {
 }
 
 /// A field of the message.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Field {
     /// Its name in the language.
     pub(crate) name: String,
@@ -40,7 +47,7 @@ pub(crate) struct Field {
 }
 
 /// The form of a field's values.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Kind {
     Number,
     Address,
@@ -51,7 +58,7 @@ pub(crate) enum Kind {
 }
 
 /// Some octets of a field.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Part {
     pub(crate) field: Field,
     pub(crate) start: usize,
@@ -191,19 +198,36 @@ impl Condition {
         classes: &BTreeMap<String, Condition>,
         depth: usize,
     ) -> Condition {
-        let each = |part: &Condition| part.replacing(classes, depth);
+        self.rewritten(&|part| {
+            let Condition::Member(name) = part else { return None };
+            Some(match classes.get(name).filter(|own| depth < 2 && own.text().is_ok())? {
+                Condition::Nobody => Condition::NEVER,
+                own => own.replacing(classes, depth + 1),
+            })
+        })
+    }
+
+    /// Replaces the single tests for which `new` has another condition.
+    pub(crate) fn rewritten(&self, new: &dyn Fn(&Condition) -> Option<Condition>) -> Condition {
+        let each = |part: &Condition| part.rewritten(new);
         match self {
             Condition::All(row) => Condition::all(row.iter().map(each)),
             Condition::Any(row) => Condition::any(row.iter().map(each)),
             Condition::Not(inner) => each(inner).not(),
-            Condition::Member(name) => {
-                match classes.get(name).filter(|it| depth < 2 && it.text().is_ok()) {
-                    Some(Condition::Nobody) => Condition::NEVER,
-                    Some(own) => own.replacing(classes, depth + 1),
-                    None => self.clone(),
-                }
+            other => new(other).unwrap_or_else(|| other.clone()),
+        }
+    }
+
+    /// True if the predicate holds for all fields that it reads.
+    pub(crate) fn reads_only(&self, predicate: &dyn Fn(&Field) -> bool) -> bool {
+        match self {
+            Condition::All(row) | Condition::Any(row) => {
+                row.iter().all(|part| part.reads_only(predicate))
             }
-            other => other.clone(),
+            Condition::Not(inner) => inner.reads_only(predicate),
+            Condition::Exists(field) | Condition::Is(Part { field, .. }, ..) => predicate(field),
+            Condition::Value(test) => test.1.terms(&test.0).all(|term| term.reads_only(predicate)),
+            Condition::Member(_) | Condition::Known | Condition::Nobody => true,
         }
     }
 
@@ -228,88 +252,20 @@ impl Condition {
         }
     }
 
-    /// Returns the expression.
-    ///
-    /// # Errors
-    /// The language has no expression for it, or it would be too long.
-    pub(crate) fn text(&self) -> Result<String, String> {
-        let mut text = String::new();
-        let (depth, questions) = self.size();
-        if depth > EXPRESSION_DEPTH_MAX || questions > EXPRESSION_QUESTIONS_MAX {
-            return Err("The condition is too complex for a single expression.".to_owned());
-        }
-        self.write(&mut text, false)?;
-        match text.len() > EXPRESSION_LEN_MAX {
-            true => Err("The condition is too long for a single expression.".to_owned()),
-            false => Ok(text),
-        }
-    }
-
     /// Returns the depth and the number of comparisons.
     pub(crate) fn size(&self) -> (usize, usize) {
         let row = match self {
             Condition::All(row) | Condition::Any(row) => &row[..],
             Condition::Not(inner) => std::slice::from_ref(&**inner),
+            Condition::Value(test) => {
+                return (1, 1 + test.1.terms(&test.0).map(Term::operations).sum::<usize>());
+            }
             _ => return (1, 1),
         };
         let sizes = row.iter().map(Condition::size);
         let (depth, questions) = sizes
             .fold((0, 0), |(depth, questions), (inner, more)| (inner.max(depth), questions + more));
         (depth + 1, questions)
-    }
-
-    fn write(&self, text: &mut String, is_inside: bool) -> Result<(), String> {
-        let mut row = |word: &str, conditions: &[Condition], is_bound: bool| {
-            let parentheses = is_bound && conditions.len() > 1;
-            text.push_str(if parentheses { "(" } else { "" });
-            for (position, condition) in conditions.iter().enumerate() {
-                text.push_str(if position > 0 { word } else { "" });
-                condition.write(text, conditions.len() > 1 || is_inside)?;
-            }
-            text.push_str(if parentheses { ")" } else { "" });
-            Ok(())
-        };
-        match self {
-            Condition::All(conditions) if conditions.is_empty() => text.push_str("hlen <= 255"),
-            Condition::Any(conditions) if conditions.is_empty() => text.push_str("hlen > 255"),
-            Condition::All(conditions) => return row(" and ", conditions, is_inside),
-            Condition::Any(conditions) => return row(" or ", conditions, is_inside),
-            Condition::Not(inner) => match &**inner {
-                Condition::Is(part, Relation::Among, values) if values.len() == 1 => {
-                    text.push_str(&format!("{} != {}", part.text()?, part.literal(&values[0])?));
-                }
-                inner => {
-                    text.push_str("not ");
-                    inner.write(text, true)?;
-                }
-            },
-            Condition::Exists(field) => text.push_str(&format!("exists {}", field.name)),
-            Condition::Member(name) => {
-                text.push_str(&format!("member {}", quoted(name.as_bytes())))
-            }
-            Condition::Known => text.push_str("known"),
-            Condition::Nobody => text.push_str("hlen > 255"),
-            Condition::Is(part, relation, values) => {
-                let literal = |value: &Vec<u8>| match relation {
-                    Relation::Among => part.literal(value),
-                    _ => Ok(octets(value)),
-                };
-                let literals = values.iter().map(literal).collect::<Result<Vec<_>, _>>()?;
-                let relation = match relation {
-                    Relation::Among if literals.len() == 1 => "=",
-                    Relation::Among => "in",
-                    Relation::StartsWith => "starts-with",
-                    Relation::EndsWith => "ends-with",
-                    Relation::Contains => "contains",
-                };
-                let literals = match &literals[..] {
-                    [literal] => literal.clone(),
-                    _ => format!("[{}]", literals.join(", ")),
-                };
-                text.push_str(&format!("{} {relation} {literals}", part.text()?));
-            }
-        }
-        Ok(())
     }
 }
 
@@ -330,71 +286,4 @@ fn joined(
         }
     }
     if row.len() == 1 { row.remove(0) } else { join(row) }
-}
-
-impl Part {
-    fn text(&self) -> Result<String, String> {
-        let field = &self.field.name;
-        let highest = u16::MAX.into();
-        if self.start > highest || self.end.is_some_and(|end| end > highest) {
-            return Err("The offset is beyond the maximum message size.".to_owned());
-        }
-        let case = if self.ignores_case { " ignoring-case" } else { "" };
-        Ok(match (self.start, self.end) {
-            (0, None) => format!("{field}{case}"),
-            (start, None) => format!("{field}[{start}..]{case}"),
-            (start, Some(end)) => format!("{field}[{start}..{end}]{case}"),
-        })
-    }
-
-    fn literal(&self, value: &[u8]) -> Result<String, String> {
-        let is_whole = self.start == 0 && self.end.is_none();
-        match (self.field.kind, <[u8; 4]>::try_from(value)) {
-            (Kind::Number, _) if is_whole => {
-                let too_large =
-                    || "The value is too large for the field that it is compared with.".to_owned();
-                let value = value.iter().try_fold(0u32, |number, octet| {
-                    number.checked_mul(256).map(|number| number + u32::from(*octet))
-                });
-                value.map(|number| number.to_string()).ok_or_else(too_large)
-            }
-            (Kind::Address, Ok(octets)) if is_whole => Ok(Ipv4Addr::from(octets).to_string()),
-            (Kind::Address, Err(_)) if is_whole => {
-                Err("An IPv4 address must be four octets long.".to_owned())
-            }
-            (Kind::Address6, _) if is_whole => <[u8; 16]>::try_from(value)
-                .map(|octets| Ipv6Addr::from(octets).to_string())
-                .map_err(|_| "An IPv6 address must be 16 octets long.".to_owned()),
-            (Kind::Octets, _) if value.len() > 1 => Ok(pairs(value)),
-            (Kind::Octets, _) if value.len() == 1 => Ok(format!("0x{}", pairs(value))),
-            _ => Ok(octets(value)),
-        }
-    }
-}
-
-/// Returns octets in the form `00:16:3e`.
-fn pairs(value: &[u8]) -> String {
-    value.iter().map(|octet| format!("{octet:02x}")).collect::<Vec<_>>().join(":")
-}
-
-/// Returns text in quotes if it is printable, or else octets.
-fn octets(value: &[u8]) -> String {
-    let is_text = value.iter().all(|octet| (0x20..0x7f).contains(octet));
-    match is_text {
-        true => quoted(value),
-        false => format!("0x{}", pairs(value).replace(':', "")),
-    }
-}
-
-fn quoted(text: &[u8]) -> String {
-    let mut quoted = String::from('"');
-    for octet in text {
-        match octet {
-            b'"' | b'\\' => quoted.extend(['\\', char::from(*octet)]),
-            0x20..0x7f => quoted.push(char::from(*octet)),
-            octet => quoted.push_str(&format!("\\x{octet:02x}")),
-        }
-    }
-    quoted.push('"');
-    quoted
 }
