@@ -38,6 +38,8 @@ const OF_MEMBERS: &[&str] = &[
     "overlaps",
     "shared_key",
     "vpn_number_taken",
+    "unknown_key",
+    "key_in_use",
     "wrong_key",
     "host_address_taken",
     "host_changed",

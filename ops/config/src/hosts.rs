@@ -6,7 +6,9 @@ use super::network::definitions::Definitions;
 use super::network::{options, vpns};
 use super::{hosts6, labels, named_key, stored_text, value};
 use ops_config_file::{Problems, Section, parse};
-use replication_ledger::{Boot, Globals, Host, Octets, ReservationKey, Settings, VpnAddress};
+use replication_ledger::{
+    Boot, Globals, Host, KeyDefinition, Octets, ReservationKey, Settings, VpnAddress,
+};
 use serde_json::{Map, Value};
 use std::net::Ipv4Addr;
 use std::sync::{Arc, OnceLock};
@@ -17,8 +19,8 @@ const KEYS_LEN_MAX: usize = 64;
 const NAME_LEN_MAX: usize = 128;
 
 pub(crate) const TRANSFER_NEEDS_LINE: &str = "only a reservation for a port or subscriber line can \
-    pass to a new device; identify it by circuit-id, remote-id, subscriber-id, relay-id or key, or \
-    turn off `transfer`";
+    pass to a new device; identify it by circuit-id, remote-id, subscriber-id, relay-id or a key \
+    that uses only `relay.` fields, or turn off `transfer`";
 
 /// Parses a host. Without a name, its first key is the name.
 ///
@@ -95,7 +97,11 @@ fn read_host(
             keys.len()
         ));
     }
-    if entry.transfer && !keys.iter().any(ReservationKey::names_line) {
+    let defined = &globals.settings.keys;
+    for key in &keys {
+        named_key::check(key, defined, &[]).map_err(|reason| format!("key: {reason}"))?;
+    }
+    if entry.transfer && !keys.iter().any(|key| key.names_line(defined)) {
         return Err(format!("transfer: {TRANSFER_NEEDS_LINE}"));
     }
     if name.len() > NAME_LEN_MAX || name.chars().any(|c| c.is_control() || c == '/') {
@@ -219,7 +225,19 @@ fn read_host(
         Some(part) => hosts6::read(reader, part, &host, &globals.settings)?,
         None => kept.and_then(|kept| kept.ipv6.clone()),
     };
-    Ok(Host { ipv6, ..host })
+    let host = Host { ipv6, ..host };
+    check_key_families(&host, defined).map_err(|reason| format!("key: {reason}"))?;
+    Ok(host)
+}
+
+/// Refuses reserved addresses of a family whose clients can have none of the host's keys.
+fn check_key_families(host: &Host, defined: &[KeyDefinition]) -> Result<(), String> {
+    let reserves = [(false, !host.addresses.is_empty()), (true, host.leases6().next().is_some())];
+    for (is_ipv6, _) in reserves.into_iter().filter(|(_, reserves)| *reserves) {
+        let checks = host.keys.iter().map(|key| named_key::check(key, defined, &[is_ipv6]));
+        checks.reduce(Result::or).transpose()?;
+    }
+    Ok(())
 }
 
 /// Gives a host that has one address and no subnet the subnet of that address.
@@ -303,7 +321,7 @@ fn read_boot(boot: &HostBoot) -> Result<Boot, String> {
         return Ok(Boot::default());
     }
     let text = toml::to_string(boot).map_err(|error| format!("boot: {error}"))?;
-    read_toml(&text, "boot", |section| BootKeys::read(section).values)
+    read_toml(&text, "boot", |section| BootKeys::read(section, &Definitions::default()).values)
 }
 
 /// Parses a text that was made from JSON, so its lines have no meaning for the caller.

@@ -31,7 +31,7 @@ pub(crate) fn read(
     }
     let options =
         read_options(reader, &entry.options, "ipv6.options", &settings.source, |section, known| {
-            options::read(Some(section), &known.ipv6)
+            options::read(Some(section), known)
         });
     let valid_seconds = entry.lease.as_deref().map(lifetimes::lifetime).transpose();
     let part = Host6 {

@@ -1,5 +1,7 @@
 //! The limits of the configuration file.
 
+use replication_ledger::{KeyDefinition, Value};
+
 /// The most classes. Every message is compared with each of them.
 pub const CLASSES_MAX: usize = 256;
 /// The most `[[when]]` of one subnet or pool, with those of the levels around the subnet.
@@ -8,10 +10,19 @@ pub const CONDITIONALS_MAX: usize = 64;
 pub const EXPRESSION_LEN_MAX: usize = 64 << 10;
 /// The most levels of an expression.
 pub const EXPRESSION_DEPTH_MAX: usize = 32;
-/// The most comparisons in one expression. A list counts as one.
+/// The most comparisons in one expression. A list counts as one, and so does each operation of a
+/// value.
 pub const EXPRESSION_QUESTIONS_MAX: usize = 256;
 /// The most comparisons in the expressions of all classes together.
 pub const CLASS_QUESTIONS_MAX: usize = 4096;
+/// The maximum number of `[[key]]` sections.
+pub const KEYS_MAX: usize = KeyDefinition::COUNT_MAX;
+/// The longest name of a key in octets.
+pub const KEY_NAME_LEN_MAX: usize = 32;
+/// The maximum number of operations in one value.
+pub const VALUE_OPERATIONS_MAX: usize = Value::OPERATIONS_MAX;
+/// The maximum number of intermediate results of a value that wait for a later operation.
+pub const VALUE_DEPTH_MAX: usize = Value::DEPTH_MAX;
 /// The most reservations by expression in one subnet. Every message from its link is compared with
 /// each of them.
 pub const EXPRESSION_RESERVATIONS_MAX: usize = 64;

@@ -26,6 +26,7 @@ pub const UNSERVED: &[&str] = &[
     "bootp",
     "circuit_id_limit",
     "class_limit",
+    "key_limit",
     "hardware_limit",
     "line_limit",
     "no_address",

@@ -8,7 +8,8 @@ use ops_api::lease_file6::LeaseRecord6;
 use ops_api::leases::LeaseRecord;
 use ops_config::{HostDryRun, HostEntry};
 use ops_tables::Record;
-use replication_ledger::{ReservationKey, VpnAddress, VpnNumber, relay_sub_option};
+use replication_ledger::{ClientKey, Details, ReservationKey, StoredFields, VpnAddress, VpnNumber};
+use std::net::Ipv4Addr;
 
 /// Why `lease import` would skip a valid lease.
 type Skipped = (Weight, &'static str);
@@ -98,9 +99,11 @@ fn lease_check<T: Record>(
 fn skipped(lease: &LeaseRecord, run: &HostDryRun) -> Option<Skipped> {
     let (client, hardware, option_82, _) = lease.values().ok()?;
     let address = VpnAddress { vpn: VpnNumber::GLOBAL, ip: lease.ip };
+    let (details, giaddr) =
+        (Details::relayed(option_82), lease.giaddr.unwrap_or(Ipv4Addr::UNSPECIFIED));
+    let stored = StoredFields { client: &client, hardware: &hardware, giaddr, details: &details };
     let fits = |key: &ReservationKey| {
-        key.names_client(&client, &hardware)
-            || key.fits_line(|code| relay_sub_option(&option_82, code))
+        key.names_client(&client, &hardware) || key.is_line_of(stored, run.settings())
     };
     verdict(run.reserved(address).map(|it| it.keys()), fits, run.settings().in_pool(address))
 }
@@ -108,10 +111,16 @@ fn skipped(lease: &LeaseRecord, run: &HostDryRun) -> Option<Skipped> {
 fn skipped6(lease: &LeaseRecord6, run: &HostDryRun) -> Option<Skipped> {
     let values = lease.values().ok()?;
     let (vpn, details) = (VpnNumber::GLOBAL, &values.details);
+    let stored = StoredFields {
+        client: &ClientKey::from_hardware(&values.hardware),
+        hardware: &values.hardware,
+        giaddr: Ipv4Addr::UNSPECIFIED,
+        details: &Details::V6(details.clone()),
+    };
     let fits = |key: &ReservationKey| match key {
         ReservationKey::Hardware(mac) => *mac == values.hardware,
         ReservationKey::Duid(duid) => **duid == *details.duid(),
-        _ => key.fits_line(|code| details.path().sub_option(code)),
+        _ => key.is_line_of(stored, run.settings()),
     };
     let keys = run.reserved6(vpn, details.prefix);
     let needs_mac = keys.into_iter().flatten().any(|it| matches!(it, ReservationKey::Hardware(_)));

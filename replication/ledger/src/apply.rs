@@ -557,6 +557,9 @@ impl<T: LedgerTable> Applying<'_, T> {
         let (spaces, keys) = ConfiguredKeys::plan(self.table.globals(), &settings);
         keys.check(&spaces, &settings)?;
         let hosts = self.table.hosts();
+        if self.table.globals().settings.key_in_use_changed_by(&settings, hosts).is_some() {
+            return Err(Refusal::KeyInUse);
+        }
         hosts::leaves_room(Layout { settings: &settings, spaces: &spaces, keys: &keys, hosts })?;
         let caller = settings.change.caller.as_str().into();
         configure::configure(self, settings, spaces, keys);

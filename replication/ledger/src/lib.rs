@@ -104,6 +104,7 @@ pub use settings::dns::{
     DnsKey, DnsKeyAlgorithm, DnsSettings, DnsZone, IP6_ARPA, KerberosAccount, NameOwnership,
     NameRules, TakeOver, ip6_arpa_name,
 };
+pub use settings::keys::{KeyDefinition, KeyLimit, StoredFields};
 pub use settings::leasequery::{
     ActiveLeasequerySettings, AuthenticationProtocol, DraftNumbers, LeasequeryDialect,
     LeasequeryKind, LeasequerySecret, LeasequerySettings, RequestorSettings, RequestorSettings6,
@@ -117,6 +118,9 @@ pub use settings::v6::client_rules::{ClientRules6, IdentifyBy, MacSource};
 pub use settings::v6::lifetimes::{LifetimeOverrides, Lifetimes};
 pub use settings::v6::pools::{AddressPool6, PoolRules6, PrefixPool};
 pub use settings::v6::{Class6, ClassLimits6, OptionValue6, Reservation6, Settings6, Subnet6};
+pub use settings::values::{
+    ComputedPart, FieldBuffer, Fields, Operation, Relation, Shape, Slice, Value, ValueBuffer,
+};
 pub use settings::{
     AddressRange, AutoPartnerDown, LeasePart, LeaseTimes, OptionValue, Prefix, Sending, Settings,
     Subnet,

@@ -171,11 +171,10 @@ fn is_given(names: &ClientDnsNames, binding: &Binding, view: &impl LedgerView) -
         Some(Reserved::Host(_)) | None => None,
     };
     reserved_name.is_some_and(|name| label_hash(name.as_bytes()) == hash)
-        || view
-            .hosts()
-            .with_label(hash)
-            .take(RIVALS_LEN_MAX)
-            .any(|host| host.vpn == binding.vpn() && Reserved::Host(host).fits_holder(binding))
+        || view.hosts().with_label(hash).take(RIVALS_LEN_MAX).any(|host| {
+            host.vpn == binding.vpn()
+                && Reserved::Host(host).fits_holder(binding, &view.globals().settings)
+        })
 }
 
 #[cfg(test)]

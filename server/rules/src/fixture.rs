@@ -172,6 +172,8 @@ impl Ask {
 pub(crate) struct Reply {
     pub(crate) message_type: MessageType,
     pub(crate) header: Header,
+    pub(crate) sname: Vec<u8>,
+    pub(crate) file: Vec<u8>,
     pub(crate) options: Vec<(u8, Vec<u8>)>,
     pub(crate) relay_agent_information_is_last: bool,
 }
@@ -186,6 +188,8 @@ impl Reply {
                 .message_type_with(&CodePoints::default())
                 .expect("our replies have a type"),
             header: message.header,
+            sname: message.sname().to_vec(),
+            file: message.file().to_vec(),
             options: message.options().iter().map(|(c, v)| (c.0, v.to_vec())).collect(),
             relay_agent_information_is_last: relay.is_some_and(|raw| octets[..end].ends_with(raw)),
         }

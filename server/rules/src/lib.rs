@@ -54,6 +54,7 @@ pub use intent::Intent;
 pub use network_index::NetworkIndex;
 pub use partner::{Partner, answer_partner, ask_partner};
 pub use policy::classes::holds;
+pub use policy::computed::Discarded;
 pub use policy::granted_times::GrantedTimes;
 pub use policy::hosts::host_of_lease;
 pub use policy::names::RESERVED_LABELS;

@@ -39,7 +39,6 @@ pub struct NetworkIndex {
     ignores_client_ids: bool,
     /// True if a subnet has message limits of its own.
     has_rates: bool,
-    has_conditionals: bool,
     has_line_addresses: bool,
     by_hardware: BTreeMap<HardwareAddress, Vec<ReservationPosition>>,
     by_client_identifier: ByOctets,
@@ -65,7 +64,6 @@ impl NetworkIndex {
             index.ignores_client_ids |= subnet.clients.ignore_client_id;
             index.has_line_addresses |= subnet.clients.identify_by != IdentifyBy4::Client;
             index.has_rates |= subnet.clients.rates != MessageRates::default();
-            index.has_conditionals |= subnet.all_conditionals().next().is_some();
             for relay in &subnet.relays {
                 // If several subnets of one link name a relay agent, the first one counts.
                 index.relays.entry(subnet.at(*relay)).or_insert(position);
@@ -111,11 +109,6 @@ impl NetworkIndex {
         self.revision
     }
 
-    /// True if there are reservations by expression, or conditional settings.
-    pub(crate) fn has_expressions(&self) -> bool {
-        self.has_conditionals || !self.by_expression.is_empty()
-    }
-
     /// Returns the reservations whose host names begin with a label of this hash.
     pub(crate) fn reservations_with_label(&self, hash: u64) -> &[ReservationPosition] {
         self.by_label.get(&hash).map_or(&[], |positions| positions)
@@ -158,36 +151,42 @@ impl NetworkIndex {
     }
 
     /// Returns the reservations for this client on these subnets. The order is: by client
-    /// identifier, by hardware address, by option 82, by expression.
-    pub(crate) fn reservations<'a>(
+    /// identifier, by hardware address, by named key, by option 82, by expression.
+    pub(crate) fn reservations<'a, 'r>(
         &'a self,
         settings: &'a Settings,
         link: &'a [SubnetPosition],
-        request: &Request<'_>,
-        relay: &RelayOptions<'_>,
+        request: &'r Request<'_>,
+        relay: &'r RelayOptions<'_>,
     ) -> impl Iterator<Item = &'a Reservation> {
-        let at = |(subnet, place): ReservationPosition| {
-            settings.subnets.get(subnet)?.reservations.get(place)
+        let on_link = move |positions: &'a Vec<ReservationPosition>| {
+            let here = positions.iter().filter(|(subnet, _)| link.contains(subnet));
+            here.filter_map(|(subnet, place)| {
+                settings.subnets.get(*subnet)?.reservations.get(*place)
+            })
         };
-        let port = NamedKeyRef::switch_port(relay.remote_id, relay.circuit_id);
-        let port = port.filter(|_| !self.by_named_key.is_empty()).map(HostKey::Named);
-        let found = [
+        let of_device = [
             positions(&self.by_client_identifier, request.client.identifier()),
             self.by_hardware.get(&request.hardware),
-            port.and_then(|key| self.by_named_key.get(&key.hash())),
+        ];
+        let port = NamedKeyRef::switch_port(relay.remote_id, relay.circuit_id).map(HostKey::Named);
+        let named = request.keys.host_keys().chain(port);
+        let by_named_key =
+            named.take_while(|_| !self.by_named_key.is_empty()).flat_map(move |key| {
+                let alike = self.by_named_key.get(&key.hash()).into_iter().flat_map(on_link);
+                // Different named keys may have the same hash.
+                alike.filter(move |reservation| HostKey::of(&reservation.key) == Some(key))
+            });
+        let of_line = [
             positions(&self.by_circuit_id, relay.circuit_id),
             positions(&self.by_remote_id, relay.remote_id),
             positions(&self.by_subscriber_id, relay.subscriber_id),
             positions(&self.by_relay_id, relay.relay_id),
         ];
-        let by_key = found.into_iter().flatten().flatten().copied();
-        let by_key = by_key.filter(move |(subnet, _)| link.contains(subnet));
-        // Different named keys may have the same hash.
-        let is_meant = move |reservation: &&Reservation| {
-            !matches!(reservation.key, ReservationKey::Named(_))
-                || HostKey::of(&reservation.key) == port
-        };
-        by_key.filter_map(at).filter(is_meant).chain(self.matching(settings, link, request))
+        (of_device.into_iter().flatten().flat_map(on_link))
+            .chain(by_named_key)
+            .chain(of_line.into_iter().flatten().flat_map(on_link))
+            .chain(self.matching(settings, link, request))
     }
 
     /// Returns the reservations on these subnets whose expressions are true for the client.

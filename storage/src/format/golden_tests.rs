@@ -29,6 +29,8 @@ const LATER_VARIANTS: &[(&str, u8)] = &[
     ("Refusal.SharedKey", 7),
     ("Refusal.Overlaps", 7),
     ("Refusal.VpnNumberTaken", 7),
+    ("Refusal.UnknownKey", 9),
+    ("Refusal.KeyInUse", 9),
     ("RequestedNames.Again", 7),
 ];
 

@@ -29,6 +29,9 @@ use replication_ledger::{
     MacSource, MemberChange, OptionValue6, PoolRules6, Prefix6, PrefixPool, Range6, RecentEnds,
     RequestorSettings6, Reservation6, Settings6, Subnet6, SubnetIds,
 };
+use replication_ledger::{
+    ComputedPart, KeyDefinition, KeyLimit, Operation, Relation, Shape, Slice, Value,
+};
 use replication_ledger::{Details, IdentifyBy4, NamedKey, RelaySource};
 use replication_ledger::{KerberosAccount, KerberosCause, KerberosFault, NameOwnership};
 use std::collections::VecDeque;
@@ -70,6 +73,7 @@ fields! {
             16 history_keep_seconds, 17 hooks;
         since 7: 18 waits_after_restart, 19 ipv6;
         since 8: 20 single_server_relays, 21 merges_vendor_options;
+        since 9: 22 keys;
     }
     Settings6 {
         since 7: 1 options, 2 subnets, 3 prefix_pools, 4 server_duid, 5 former_server_duids,
@@ -87,7 +91,7 @@ fields! {
     PoolRules6 { since 7: 1 classes, 2 options, 3 lifetimes, 4 conditionals; }
     Conditional6 { since 7: 1 condition, 2 options, 3 lifetimes; }
     Reservation6 { since 7: 1 key, 2 address, 3 prefix, 4 host_name, 5 options; }
-    OptionValue6 { since 7: 1 code, 2 data, 3 sending; since 8: 4 merges; }
+    OptionValue6 { since 7: 1 code, 2 data, 3 sending; since 8: 4 merges; since 9: 5 computed; }
     Lifetimes { since 7: 1 preferred_seconds, 2 valid_seconds, 3 renew, 4 rebind; }
     LifetimeOverrides { since 7: 1 preferred_seconds, 2 valid_seconds; }
     ClientRules6 {
@@ -120,13 +124,17 @@ fields! {
         since 6: 1 key, 2 address, 3 host_name, 4 options, 5 boot, 6 condition;
         since 9: 7 allows_transfer;
     }
-    OptionValue { since 6: 1 code, 2 data, 3 sending; since 8: 4 merges; }
+    OptionValue { since 6: 1 code, 2 data, 3 sending; since 8: 4 merges; since 9: 5 computed; }
     LeaseTimes {
         since 6: 1 default_seconds, 2 min_seconds, 3 max_seconds, 4 renew, 5 rebind;
         since 7: 6 fits_default;
     }
     LeaseTimeOverrides { since 6: 1 default_seconds, 2 min_seconds, 3 max_seconds; }
-    Boot { since 6: 1 next_server, 2 server_name, 3 file; since 7: 4 script, 5 without; }
+    Boot {
+        since 6: 1 next_server, 2 server_name, 3 file;
+        since 7: 4 script, 5 without;
+        since 9: 6 computed;
+    }
     ClientRules {
         since 6: 1 rapid_commit, 2 bootp, 3 authoritative, 4 known_only, 5 ignore_client_id,
             6 quarantine_seconds, 7 ping_check_millis, 8 auto_configure,
@@ -140,6 +148,7 @@ fields! {
     NameRules {
         since 6: 1 updates, 2 without_fqdn, 3 client_updates, 4 client_refuses, 5 client_domain,
             6 hyphenate, 7 generated_prefix, 8 ttl_permille, 9 ttl_min_seconds, 10 ttl_max_seconds;
+        since 9: 11 computed;
     }
     PacketRules {
         since 6: 1 short_messages, 2 subnet_selection, 3 vss, 4 vpn_option, 5 permitted_relays;
@@ -149,7 +158,13 @@ fields! {
         since 6: 1 name, 2 condition, 3 options, 4 boot, 5 lease, 6 addresses_per_remote_id_max,
             7 addresses_per_circuit_id_max, 8 addresses_max, 9 is_ignored;
         since 7: 10 family, 11 ipv6;
+        since 9: 12 key_limit;
     }
+    KeyDefinition { since 9: 1 name, 2 value, 3 condition, 4 family; }
+    KeyLimit { since 9: 1 key, 2 addresses, 3 addresses6, 4 prefixes; }
+    Value { since 9: 1 operations; }
+    Slice { since 9: 1 start, 2 end; }
+    ComputedPart { since 9: 1 sub_option, 2 enterprise, 3 value, 4 shape; }
     Step { since 6: 1 question, 2 yes, 3 no; }
     Part { since 6: 1 field, 2 start, 3 end; since 7: 4 ignores_case; }
     LeasequerySettings {
@@ -271,7 +286,18 @@ variants! {
     LeasePart { since 6: 0 Permille(permille), 1 Seconds(seconds); }
     BootpService { since 6: 0 Refused, 1 Reserved, 2 Automatic; }
     Authoritative { since 6: 0 Nothing, 1 Link, 2 Clients; }
-    Question { since 6: 0 Value(part, test), 1 Member(class), 2 Known; }
+    Question {
+        since 6: 0 Value(part, test), 1 Member(class), 2 Known;
+        since 9: 3 Computed(value, test), 4 Compare(left, relation, right);
+    }
+    Operation {
+        since 9: 0 Field(field, slice), 1 Constant(octets), 2 Slice(slice), 3 Concatenate, 4 First,
+            5 Hex { separator }, 6 Digits { base, width, separator }, 7 Lower, 8 Upper;
+    }
+    Relation { since 9: 0 Equals, 1 StartsWith, 2 EndsWith, 3 Contains; }
+    Shape {
+        since 9: 0 Opaque, 1 Text, 2 HostName, 3 Boolean, 4 Fixed(len), 5 List(len), 6 Routes;
+    }
     Test {
         since 6: 0 Exists, 1 Among(values), 2 Within(spans), 3 StartsWith(octets),
             4 EndsWith(octets), 5 Contains(octets);
@@ -284,6 +310,7 @@ variants! {
             15 EnterpriseSubOption(code, enterprise, sub_option), 16 RelaySubOption(code),
             17 Subnet, 18 Network;
         since 7: 19 Option6(code), 20 Relay6(code), 21 LinkAddress;
+        since 9: 22 FqdnHostName, 23 LeasedAddress;
     }
     LeasequeryDialect { since 6: 0 Rfc, 1 Draft; }
     LeasequeryKind { since 6: 0 Ip, 1 Mac, 2 ClientId, 3 RemoteId, 4 RelayId, 5 All, 6 Active; }

@@ -178,6 +178,11 @@ pub struct ClassEntry {
     /// Maximum number of delegated prefixes per subscriber line.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub prefixes_per_line: Option<u16>,
+    /// Maximum number of leases for each value of a `[[key]]`, such as
+    /// `{"per": "modem", "addresses": 4}`.
+    #[serde(default, skip_serializing_if = "Map::is_empty")]
+    #[schema(value_type = BTreeMap<String, Value>)]
+    pub limit: Keys,
     /// DHCP options, keyed by name.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     #[schema(value_type = BTreeMap<String, Value>)]

@@ -26,6 +26,7 @@ const FIRST_KEYS: &[&str] = &[
     "mac",
     "duid",
     "address",
+    "per",
     "code",
     "value",
 ];

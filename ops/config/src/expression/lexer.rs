@@ -3,7 +3,7 @@
 use super::Fault;
 
 /// The signs, longer ones first.
-const SIGNS: &[&str] = &["!=", "<=", ">=", "..", "(", ")", "[", "]", ",", "=", "<", ">"];
+const SIGNS: &[&str] = &["!=", "<=", ">=", "..", "(", ")", "[", "]", ",", "=", "<", ">", "+"];
 
 /// A token of an expression.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,6 +19,7 @@ pub(super) enum Token<'t> {
 }
 
 /// Reads an expression token by token.
+#[derive(Clone)]
 pub(super) struct Lexer<'t> {
     text: &'t str,
     token: Token<'t>,
@@ -40,6 +41,26 @@ impl<'t> Lexer<'t> {
         self.token.clone()
     }
 
+    /// Returns the token after the present one, or after its closing parenthesis if it opens one. A
+    /// mistake on the way counts as the end, and is reported when the parser reaches it.
+    pub(super) fn following(&self) -> Token<'t> {
+        let (mut ahead, mut depth) = (self.clone(), 0_usize);
+        loop {
+            match ahead.token {
+                Token::Sign("(") => depth += 1,
+                Token::Sign(")") => depth = depth.saturating_sub(1),
+                Token::End => return Token::End,
+                _ => {}
+            }
+            if ahead.step().is_err() {
+                return Token::End;
+            }
+            if depth == 0 {
+                return ahead.token;
+            }
+        }
+    }
+
     /// Returns a problem with the present token.
     pub(super) fn fault(&self, reason: &str) -> Fault {
         let found = match &self.token {
@@ -47,6 +68,11 @@ impl<'t> Lexer<'t> {
             _ => format!("unexpected `{}`", &self.text[self.at..self.end]),
         };
         Fault { at: self.at, reason: format!("{reason}; {found}") }
+    }
+
+    /// Returns a problem at the present position that is not about the token itself.
+    pub(super) fn problem(&self, reason: String) -> Fault {
+        Fault { at: self.at, reason }
     }
 
     /// Goes to the next token.

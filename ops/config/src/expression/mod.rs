@@ -8,20 +8,24 @@
 //! for false. The list is built from the end, so that all steps lead forward.
 //!
 //! Depth and length come from the operator's text. Both are limited (`limits.rs`), and a tree is
-//! never deeper than its parser was. There are no arithmetic, variables, regular expressions, or
-//! comparisons of two fields, because their cost is unknown or they have no use here.
+//! never deeper than its parser was. There are no arithmetic, variables or regular expressions,
+//! because their cost is unknown or they have no use here.
 
 mod lexer;
 mod literal;
 mod names;
+mod operand;
+mod values;
 
 use super::limits::{EXPRESSION_DEPTH_MAX, EXPRESSION_LEN_MAX, EXPRESSION_QUESTIONS_MAX};
 use super::network::definitions::Definitions;
 use lexer::{Lexer, Token};
 use literal::Literal;
 use names::Kind;
+use operand::Operand;
 use replication_ledger::{
-    ClassFamily, Condition, FAILS, Field, HOLDS, Octets, Part, Question, Range6, Step, Test,
+    ClassFamily, Condition, FAILS, HOLDS, KeyDefinition, Octets, Operation, Question, Range6,
+    Relation, Step, Test, Value,
 };
 
 /// A problem in an expression, and its position.
@@ -39,8 +43,17 @@ pub(super) struct Names<'n> {
     pub(super) definitions: &'n Definitions,
     /// The classes that an expression may use, in their order.
     pub(super) classes: &'n [String],
+    /// The keys that limits and reservations may use.
+    pub(super) keys: &'n [KeyDefinition],
     /// The clients that the expression is for.
     pub(super) family: ClassFamily,
+}
+
+impl<'n> Names<'n> {
+    /// Returns the names for a value or expression that depends on neither classes nor keys.
+    pub(super) fn of_fields(definitions: &'n Definitions, family: ClassFamily) -> Names<'n> {
+        Names { definitions, classes: &[], keys: &[], family }
+    }
 }
 
 /// Parses an expression.
@@ -48,14 +61,7 @@ pub(super) struct Names<'n> {
 /// # Errors
 /// The first syntax error.
 pub(super) fn parse(text: &str, names: Names<'_>) -> Result<Condition, Fault> {
-    if text.len() > EXPRESSION_LEN_MAX {
-        let reason = format!(
-            "the expression is {} bytes long; the limit is {EXPRESSION_LEN_MAX}",
-            text.len()
-        );
-        return Err(Fault { at: 0, reason });
-    }
-    let mut parser = Parser { lexer: Lexer::new(text)?, names, depth: 0, questions: 0 };
+    let mut parser = Parser::new(text, names)?;
     let tree = parser.any()?;
     match parser.lexer.token() {
         Token::End => Ok(compile(&tree)),
@@ -63,13 +69,28 @@ pub(super) fn parse(text: &str, names: Names<'_>) -> Result<Condition, Fault> {
     }
 }
 
+/// Parses a value. Only the values of a reply can use the leased address.
+///
+/// # Errors
+/// The first syntax error.
+pub(super) fn parse_value(text: &str, names: Names<'_>, is_of_reply: bool) -> Result<Value, Fault> {
+    let mut parser = Parser { is_of_reply, ..Parser::new(text, names)? };
+    let value = parser.value()?;
+    match parser.lexer.token() {
+        Token::End => Ok(value),
+        _ => {
+            Err(parser.lexer.fault("expected `+` or the end of the value (a value is not a test)"))
+        }
+    }
+}
+
 /// Makes a test with some octets.
 type TestOfOctets = fn(Octets) -> Test;
 
-const TESTS_OF_OCTETS: [(&str, TestOfOctets); 3] = [
-    ("starts-with", Test::StartsWith),
-    ("ends-with", Test::EndsWith),
-    ("contains", Test::Contains),
+const TESTS_OF_OCTETS: [(&str, TestOfOctets, Relation); 3] = [
+    ("starts-with", Test::StartsWith, Relation::StartsWith),
+    ("ends-with", Test::EndsWith, Relation::EndsWith),
+    ("contains", Test::Contains, Relation::Contains),
 ];
 
 /// An expression as a tree.
@@ -85,9 +106,22 @@ struct Parser<'t, 'n> {
     names: Names<'n>,
     depth: usize,
     questions: usize,
+    /// True in the value of an option, boot field or name.
+    is_of_reply: bool,
 }
 
-impl Parser<'_, '_> {
+impl<'t, 'n> Parser<'t, 'n> {
+    fn new(text: &'t str, names: Names<'n>) -> Result<Parser<'t, 'n>, Fault> {
+        if text.len() > EXPRESSION_LEN_MAX {
+            let reason = format!(
+                "the expression is {} bytes long; the limit is {EXPRESSION_LEN_MAX}",
+                text.len()
+            );
+            return Err(Fault { at: 0, reason });
+        }
+        Ok(Parser { lexer: Lexer::new(text)?, names, depth: 0, questions: 0, is_of_reply: false })
+    }
+
     fn any(&mut self) -> Result<Tree, Fault> {
         self.row("or", Self::all, Tree::Any)
     }
@@ -113,6 +147,11 @@ impl Parser<'_, '_> {
     }
 
     fn one(&mut self) -> Result<Tree, Fault> {
+        self.deeper(Self::nested)
+    }
+
+    /// Runs a rule of the grammar that can recurse.
+    fn deeper<T>(&mut self, rule: impl FnOnce(&mut Self) -> Result<T, Fault>) -> Result<T, Fault> {
         if self.depth >= EXPRESSION_DEPTH_MAX {
             let reason = format!(
                 "the expression is nested too deeply; the limit is {EXPRESSION_DEPTH_MAX} levels"
@@ -120,16 +159,16 @@ impl Parser<'_, '_> {
             return Err(self.lexer.fault(&reason));
         }
         self.depth += 1;
-        let tree = self.nested();
+        let parsed = rule(self);
         self.depth -= 1;
-        tree
+        parsed
     }
 
     fn nested(&mut self) -> Result<Tree, Fault> {
         if self.lexer.takes_word("not")? {
             return Ok(Tree::Not(Box::new(self.one()?)));
         }
-        if self.lexer.takes_sign("(")? {
+        if self.is_at_group() && self.lexer.takes_sign("(")? {
             let inner = self.any()?;
             self.lexer.need_sign(")", "expected `and`, `or` or `)`")?;
             return Ok(inner);
@@ -141,13 +180,35 @@ impl Parser<'_, '_> {
             return self.ask(Question::Known);
         }
         if self.lexer.takes_word("exists")? {
-            let field = self.field()?;
-            return self.ask(Question::Value(Part::whole(field), Test::Exists));
+            let operand = Operand { value: self.value()?, ignores_case: false };
+            return self.ask(operand.question(Test::Exists));
         }
-        let field = self.field()?;
-        let part = self.part(field)?;
+        if !matches!(self.lexer.token(), Token::Word(_) | Token::Text(_) | Token::Sign("(")) {
+            return Err(self.lexer.fault(
+                "expected a field (such as chaddr, option.NAME or relay.NAME), `not`, `exists`, \
+                 `known`, `member` or `(`",
+            ));
+        }
+        let value = self.value()?;
         let ignores_case = self.lexer.takes_word("ignoring-case")?;
-        self.relation(Part { ignores_case, ..part })
+        if ignores_case {
+            // The conversion to lowercase must also fit.
+            self.push(&mut value.clone(), Operation::Lower)?;
+        }
+        self.relation(&Operand { value, ignores_case })
+    }
+
+    /// True at a parenthesis around an expression. One around a value is followed by an operator.
+    fn is_at_group(&self) -> bool {
+        self.lexer.token() == Token::Sign("(")
+            && match self.lexer.following() {
+                Token::Sign(sign) => [")", "(", "]", ",", ".."].contains(&sign),
+                Token::Word(word) => {
+                    !["in", "ignoring-case"].contains(&word)
+                        && TESTS_OF_OCTETS.iter().all(|(operator, ..)| *operator != word)
+                }
+                Token::Text(_) | Token::End => true,
+            }
     }
 
     fn member(&mut self) -> Result<Tree, Fault> {
@@ -162,70 +223,55 @@ impl Parser<'_, '_> {
         self.ask(Question::Member(place))
     }
 
-    fn field(&mut self) -> Result<Field, Fault> {
-        let Token::Word(word) = self.lexer.token() else {
-            return Err(self.lexer.fault(
-                "expected a field (such as chaddr, option.NAME or relay.NAME), `not`, `exists`, \
-                 `known`, `member` or `(`",
-            ));
-        };
-        let field = names::field(word, self.names.definitions)
-            .and_then(|field| names::of_family(field, self.names.family))
-            .map_err(|reason| self.lexer.fault(&reason))?;
-        self.lexer.step()?;
-        Ok(field)
-    }
-
-    /// Parses `[start..end]` after a field. Both numbers are optional.
-    fn part(&mut self, field: Field) -> Result<Part, Fault> {
-        let mut part = Part::whole(field);
-        if !self.lexer.takes_sign("[")? {
-            return Ok(part);
-        }
-        let place = |parser: &mut Self| -> Result<Option<u16>, Fault> {
-            let Token::Word(word) = parser.lexer.token() else { return Ok(None) };
-            let place = word.parse().map_err(|_| parser.lexer.fault("expected a byte offset"))?;
-            parser.lexer.step()?;
-            Ok(Some(place))
-        };
-        part.start = place(self)?.unwrap_or(part.start);
-        self.lexer.need_sign("..", "expected `..` between the start and end offsets")?;
-        part.end = place(self)?.unwrap_or(part.end);
-        self.lexer.need_sign("]", "expected `]`")?;
-        Ok(part)
-    }
-
-    fn relation(&mut self, part: Part) -> Result<Tree, Fault> {
-        let kind = names::kind(part, self.names.family);
+    fn relation(&mut self, left: &Operand) -> Result<Tree, Fault> {
+        let kind = left.kind(self.names.family);
         for (sign, span) in literal::ORDERS {
             if self.lexer.takes_sign(sign)? {
                 let number = literal::number(&mut self.lexer, kind)?;
                 let spans = span(number).into_iter().collect();
-                return self.ask(Question::Value(part, Test::Within(spans)));
+                return self.ask(left.question(Test::Within(spans)));
             }
         }
-        for (word, test) in TESTS_OF_OCTETS {
+        for (word, test, relation) in TESTS_OF_OCTETS {
             if self.lexer.takes_word(word)? {
+                if self.is_at_value() {
+                    return self.compare(left, relation);
+                }
                 let octets = literal::octets(&mut self.lexer, kind)?;
-                return self.ask(Question::Value(part, test(in_case_of(part, octets))));
+                return self.ask(left.question(test(left.normalized(octets))));
             }
         }
         if self.lexer.takes_sign("=")? {
-            let literal = literal::read(&mut self.lexer, kind)?;
-            return self.among(part, vec![literal]);
+            return self.equality(left, kind);
         }
         if self.lexer.takes_sign("!=")? {
-            let literal = literal::read(&mut self.lexer, kind)?;
-            return Ok(Tree::Not(Box::new(self.among(part, vec![literal])?)));
+            return Ok(Tree::Not(Box::new(self.equality(left, kind)?)));
         }
         if self.lexer.takes_word("in")? {
             let list = self.list(kind)?;
-            return self.among(part, list);
+            return self.among(left, list);
         }
         Err(self.lexer.fault(
             "expected `=`, `!=`, `<`, `<=`, `>`, `>=`, `in`, `starts-with`, `ends-with` or \
              `contains`",
         ))
+    }
+
+    fn equality(&mut self, left: &Operand, kind: Kind) -> Result<Tree, Fault> {
+        if self.is_at_value() {
+            return self.compare(left, Relation::Equals);
+        }
+        let literal = literal::read(&mut self.lexer, kind)?;
+        self.among(left, vec![literal])
+    }
+
+    /// Parses the right side of a comparison of two values.
+    fn compare(&mut self, left: &Operand, relation: Relation) -> Result<Tree, Fault> {
+        let mut right = self.value()?;
+        if left.ignores_case {
+            self.push(&mut right, Operation::Lower)?;
+        }
+        self.ask(Question::Compare(left.folded(), relation, right))
     }
 
     fn list(&mut self, kind: Kind) -> Result<Vec<Literal>, Fault> {
@@ -247,11 +293,11 @@ impl Parser<'_, '_> {
 
     /// Returns the test that a value is one of these. Octets and numbers in one list need two
     /// comparisons.
-    fn among(&mut self, part: Part, list: Vec<Literal>) -> Result<Tree, Fault> {
+    fn among(&mut self, left: &Operand, list: Vec<Literal>) -> Result<Tree, Fault> {
         let (mut octets, mut spans, mut spans6) = (Vec::new(), Vec::new(), Vec::new());
         for literal in list {
             match literal {
-                Literal::Octets(value) => octets.push(in_case_of(part, value)),
+                Literal::Octets(value) => octets.push(left.normalized(value)),
                 Literal::Span(first, last) => spans.push((first, last)),
                 Literal::Range6(range) => spans6.push((range.first, range.last)),
             }
@@ -260,35 +306,28 @@ impl Parser<'_, '_> {
         octets.dedup();
         let mut questions = Vec::new();
         if !octets.is_empty() {
-            questions.push(self.ask(Question::Value(part, Test::Among(octets)))?);
+            questions.push(self.ask(left.question(Test::Among(octets)))?);
         }
         if !spans.is_empty() {
             let spans = literal::joined(spans);
-            questions.push(self.ask(Question::Value(part, Test::Within(spans)))?);
+            questions.push(self.ask(left.question(Test::Within(spans)))?);
         }
         if !spans6.is_empty() {
             let ranges =
                 literal::joined(spans6).into_iter().map(|(first, last)| Range6 { first, last });
-            questions.push(self.ask(Question::Value(part, Test::Within6(ranges.collect())))?);
+            questions.push(self.ask(left.question(Test::Within6(ranges.collect())))?);
         }
         Ok(Tree::Any(questions))
     }
 
     fn ask(&mut self, question: Question) -> Result<Tree, Fault> {
-        self.questions += 1;
+        self.questions += question.cost();
         if self.questions > EXPRESSION_QUESTIONS_MAX {
             let reason = format!("too many comparisons; the limit is {EXPRESSION_QUESTIONS_MAX}");
             return Err(self.lexer.fault(&reason));
         }
         Ok(Tree::Ask(question))
     }
-}
-
-fn in_case_of(part: Part, mut octets: Vec<u8>) -> Octets {
-    if part.ignores_case {
-        octets.make_ascii_lowercase();
-    }
-    octets.into()
 }
 
 /// The step after a comparison: another comparison, counted from the last one, or the result.

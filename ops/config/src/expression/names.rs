@@ -42,6 +42,7 @@ const FIELDS: &[(&str, Field, Kind)] = &[
     ("network", Field::Network, Kind::Text),
     ("duid", Field::Option6(v6::OptionCode::CLIENT_ID.0), Kind::Octets),
     ("link-address", Field::LinkAddress, Kind::Address6),
+    ("fqdn.hostname", Field::FqdnHostName, Kind::Text),
 ];
 
 /// The messages that a server receives, by their names and numbers.
@@ -61,6 +62,13 @@ pub(super) fn kind(part: Part, family: ClassFamily) -> Kind {
         Some((_, _, kind)) if whole || matches!(kind, Kind::Octets | Kind::Text) => *kind,
         _ => Kind::Any,
     }
+}
+
+/// True if the word is meant as a field, even if it is misspelled after its prefix.
+pub(super) fn is_field(word: &str) -> bool {
+    let prefix = word.split_once('.').map(|(prefix, _)| prefix);
+    FIELDS.iter().any(|(name, ..)| *name == word)
+        || matches!(prefix, Some("option" | "relay" | "option6" | "relay6"))
 }
 
 /// Returns the field of this name.
@@ -100,7 +108,9 @@ pub(super) fn of_family(field: Field, family: ClassFamily) -> Result<Field, Stri
         SubOptionCode::RELAY_ID,
     ];
     let (is_absent, reason) = match field {
-        Field::HardwareAddress | Field::Subnet | Field::Network => return Ok(field),
+        Field::HardwareAddress | Field::Subnet | Field::Network | Field::FqdnHostName => {
+            return Ok(field);
+        }
         Field::RelaySubOption(code) if OF_LINE.contains(&SubOptionCode(code)) => return Ok(field),
         Field::Option6(_) | Field::Relay6(_) | Field::LinkAddress => (
             !family.has_ipv6(),

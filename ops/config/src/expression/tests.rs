@@ -14,6 +14,7 @@ fn read(text: &str) -> Result<Condition, Fault> {
         Names {
             definitions: &Definitions::default(),
             classes: &classes,
+            keys: &[],
             family: ClassFamily::Ipv4,
         },
     )
@@ -223,7 +224,7 @@ fn what_is_wrong_is_said_with_its_place() {
     check(
         "vendor = 1",
         0,
-        "expected option.NAME, relay.NAME, option6.NAME, relay6.NAME or one of chaddr, htype, hlen, hops, secs, flags, xid, ciaddr, giaddr, sname, file, message-type, subnet, network, duid, link-address; unexpected `vendor`",
+        "expected option.NAME, relay.NAME, option6.NAME, relay6.NAME or one of chaddr, htype, hlen, hops, secs, flags, xid, ciaddr, giaddr, sname, file, message-type, subnet, network, duid, link-address, fqdn.hostname; unexpected `vendor`",
     );
     check("(htype = 1", 10, "expected `and`, `or` or `)`; unexpected end of the expression");
     check(
@@ -354,3 +355,5 @@ fn a_comparison_may_ignore_case() {
         assert!(holds_with("ignoring-case") && !holds_with(""), "{relation}");
     }
 }
+
+mod values;

@@ -1,13 +1,10 @@
 //! `[boot]`: the server from which clients load their systems. Each level of the file can have it.
 
+use super::computed;
+use super::definitions::Definitions;
 use crate::value;
 use ops_config_file::Section;
-use replication_ledger::Boot;
-
-/// The lengths of the fields `sname` and `file` in octets, including the final NUL of a text (RFC
-/// 2131 section 2).
-const SNAME_LEN: usize = 64;
-const FILE_LEN: usize = 128;
+use replication_ledger::{Boot, ClassFamily, Shape};
 
 /// The names of the fields in `without`.
 pub(crate) const FIELDS: [(&str, u8); 4] = [
@@ -26,26 +23,21 @@ pub(crate) struct BootKeys {
 }
 
 impl BootKeys {
-    pub(crate) fn read(mut section: Section<'_>) -> BootKeys {
-        let next_server = section.take("next_server").and_then(|item| item.parse(value::address));
-        let mut text = |key, field_len: usize| {
-            let item = section.take(key)?;
-            let text = item.text()?;
-            if text.len() >= field_len || text.contains('\0') {
-                item.fail(format!(
-                    "must be at most {} bytes long and must not contain NUL characters",
-                    field_len - 1
-                ));
-                return None;
-            }
-            Some(text.to_owned())
-        };
-        let (server_name, file) = (text("server_name", SNAME_LEN), text("file", FILE_LEN));
-        let script = text("script", FILE_LEN);
-        let given =
-            [next_server.is_some(), server_name.is_some(), file.is_some(), script.is_some()];
-        let given = FIELDS.iter().zip(given).filter(|(_, is_given)| *is_given);
-        let given: u8 = given.map(|((_, field), _)| field).sum();
+    pub(crate) fn read(mut section: Section<'_>, definitions: &Definitions) -> BootKeys {
+        let (mut values, mut computed, mut given) = (Boot::default(), Vec::new(), 0);
+        for (key, field) in FIELDS {
+            let Some(item) = section.take(key) else { continue };
+            let is_valid = if item.is_table() {
+                let shape = if field == Boot::NEXT_SERVER { Shape::Fixed(4) } else { Shape::Text };
+                let part = computed::item_of(&item).and_then(|item| {
+                    computed::whole(&item, Some(shape), definitions, ClassFamily::Ipv4)
+                });
+                part.map(|part| computed.push((field, part.value)))
+            } else {
+                item.parse(|text| set_constant(&mut values, field, text))
+            };
+            given |= is_valid.map_or(0, |()| field);
+        }
         let field = |name: &str| match FIELDS.iter().find(|(known, _)| *known == name) {
             Some((_, field)) if given & field == 0 => Ok(*field),
             Some(_) => Err(format!(
@@ -60,13 +52,7 @@ impl BootKeys {
         let without = section.take("without").map(|item| item.parse_each(field));
         let without = without.into_iter().flatten().fold(0, |all, field| all | field);
         section.finish();
-        let values = Boot {
-            next_server: next_server.unwrap_or(Boot::default().next_server),
-            server_name: server_name.unwrap_or_default(),
-            file: file.unwrap_or_default(),
-            script: script.unwrap_or_default().into(),
-            without,
-        };
+        let values = Boot { without, computed: computed.into(), ..values };
         BootKeys { values, written: given | without }
     }
 
@@ -74,4 +60,20 @@ impl BootKeys {
     pub(super) fn within(&self, outer: &Boot) -> Boot {
         outer.with_fields_of(&self.values, self.written)
     }
+}
+
+fn set_constant(boot: &mut Boot, field: u8, text: &str) -> Result<(), String> {
+    let checked = |len_max: usize| match text.len() > len_max || text.contains('\0') {
+        true => {
+            Err(format!("must be at most {len_max} bytes long and must not contain NUL characters"))
+        }
+        false => Ok(text),
+    };
+    match field {
+        Boot::NEXT_SERVER => boot.next_server = value::address(text)?,
+        Boot::SERVER_NAME => boot.server_name = checked(Boot::SERVER_NAME_LEN_MAX)?.into(),
+        Boot::FILE => boot.file = checked(Boot::FILE_LEN_MAX)?.into(),
+        _ => boot.script = checked(Boot::FILE_LEN_MAX)?.into(),
+    }
+    Ok(())
 }

@@ -2,14 +2,14 @@
 
 use super::boot::BootKeys;
 use super::layer::Layer;
-use super::{clients, lease, options, v6};
+use super::{clients, keys, lease, options, v6};
 use crate::expression::{self, Names};
 use crate::limits::{CLASS_QUESTIONS_MAX, CLASSES_MAX};
 use crate::value;
 use ops_config_file::{ConfigValue, Section};
 use replication_ledger::{Class, Class6, ClassFamily, ClassLimits6, Condition};
 
-const FAMILIES: &[(&str, ClassFamily)] =
+pub(super) const FAMILIES: &[(&str, ClassFamily)] =
     &[("ipv4", ClassFamily::Ipv4), ("ipv6", ClassFamily::Ipv6), ("all", ClassFamily::All)];
 
 /// Reads every class, in the order of the file. A class with a wrong expression is reported and
@@ -21,7 +21,7 @@ pub(super) fn read(root: &mut Section<'_>, cluster: &Layer<'_>) -> Vec<Class> {
     for item in root.take("class").map(|item| item.items()).unwrap_or_default() {
         let known = Names { classes: &names, ..cluster.names() };
         let Some(class) = read_one(&item, known, cluster.lease.fits_default()) else { continue };
-        questions += class.condition.steps.len();
+        questions += class.condition.steps.iter().map(|step| step.question.cost()).sum::<usize>();
         if names.contains(&class.name) {
             item.fail(format!(
                 "another class is already named {}; choose a different name",
@@ -60,7 +60,7 @@ fn read_one(item: &ConfigValue<'_>, names: Names<'_>, fits_default: bool) -> Opt
     let family = take_family(&mut section);
     let names = Names { family, ..names };
     let ipv6 = Class6 {
-        options: v6::options::read(section.section("options6"), &names.definitions.ipv6),
+        options: v6::options::read(section.section("options6"), names.definitions),
         lifetimes: v6::lifetimes::overrides(section.section("lease6")),
         addresses: limits6(&mut section, "addresses6", "addresses_per_line"),
         prefixes: limits6(&mut section, "prefixes", "prefixes_per_line"),
@@ -68,11 +68,12 @@ fn read_one(item: &ConfigValue<'_>, names: Names<'_>, fits_default: bool) -> Opt
     // Without an expression, only hosts that name the class are in it.
     let condition = section.take("match").and_then(|item| condition(&item, names));
     let own = section.section("options").map(|keys| options::read(&keys, names.definitions));
-    let boot = section.section("boot").map(|keys| BootKeys::read(keys).values);
+    let boot = section.section("boot").map(|keys| BootKeys::read(keys, names.definitions).values);
     let lease = section.section("lease").map(|keys| lease::span(keys, fits_default));
     let addresses_per_remote_id_max = clients::addresses(&mut section, "addresses_per_remote_id");
     let addresses_per_circuit_id_max = clients::addresses(&mut section, "addresses_per_circuit_id");
     let addresses_max = total(&mut section, "addresses");
+    let key_limit = section.take("limit").and_then(|item| keys::limit(&item, names));
     let is_ignored = section.take("ignore").and_then(|item| item.boolean()).unwrap_or(false);
     section.finish();
     Some(Class {
@@ -85,6 +86,7 @@ fn read_one(item: &ConfigValue<'_>, names: Names<'_>, fits_default: bool) -> Opt
         addresses_per_remote_id_max,
         addresses_per_circuit_id_max,
         addresses_max,
+        key_limit,
         ..Class::new(&name?, condition.unwrap_or_default())
     })
 }

@@ -1,10 +1,12 @@
 //! `[clients]`: the rules for clients. Each level of the file can have them.
 
+use super::definitions::Definitions;
 use super::names::NameKeys;
+use crate::expression::Names;
 use crate::value;
 use ops_config_file::Section;
 use replication_ledger::{
-    Authoritative, BootpService, ClientRules, IdentifyBy4, MessageRates, Octets,
+    Authoritative, BootpService, ClassFamily, ClientRules, IdentifyBy4, MessageRates, Octets,
 };
 use server_rules::limits::SAME_HARDWARE_MAX;
 use server_wire::{Format, OptionCode};
@@ -39,7 +41,7 @@ pub(super) struct ClientKeys {
 
 impl ClientKeys {
     /// Reads its keys. The section may have others.
-    pub(super) fn take(section: &mut Section<'_>) -> ClientKeys {
+    pub(super) fn take(section: &mut Section<'_>, definitions: &Definitions) -> ClientKeys {
         let mut boolean = |key| section.take(key).and_then(|item| item.boolean());
         let rapid_commit = boolean("rapid_commit");
         let ignore_client_id = boolean("ignore_client_id");
@@ -73,25 +75,33 @@ impl ClientKeys {
             unrequested_options,
             routers_with_routes,
             identify_by,
-            ..ClientKeys::take_shared(section)
+            ..ClientKeys::take_shared(section, definitions, ClassFamily::All)
         }
     }
 
-    /// Reads the keys that `[clients6]` has too.
-    pub(super) fn take_shared(section: &mut Section<'_>) -> ClientKeys {
+    /// Reads the keys that `[clients6]` has too. `family` is that of the clients that they affect.
+    pub(super) fn take_shared(
+        section: &mut Section<'_>,
+        definitions: &Definitions,
+        family: ClassFamily,
+    ) -> ClientKeys {
+        let fields = Names::of_fields(definitions, family);
         ClientKeys {
             known_only: section.take("known_only").and_then(|item| item.boolean()),
             fqdn: section.take("fqdn").and_then(|item| item.boolean()),
             name_suffix: section.take("name_suffix").and_then(|item| item.parse(domain_name)),
             rates: section.section("rates").map(rates).unwrap_or_default(),
-            names: section.section("dns").map(NameKeys::read).unwrap_or_default(),
+            names: section
+                .section("dns")
+                .map(|keys| NameKeys::read(keys, fields))
+                .unwrap_or_default(),
             ..ClientKeys::default()
         }
     }
 
     /// Reads a section that has no other keys.
-    pub(super) fn read(mut section: Section<'_>) -> ClientKeys {
-        let keys = ClientKeys::take(&mut section);
+    pub(super) fn read(mut section: Section<'_>, definitions: &Definitions) -> ClientKeys {
+        let keys = ClientKeys::take(&mut section, definitions);
         section.finish();
         keys
     }

@@ -29,7 +29,8 @@ pub(super) fn read(
 ) -> Vec<Conditional> {
     read_list(section.take("when"), names, outer, |condition, when| {
         let own = when.section("options").map(|keys| options::read(&keys, names.definitions));
-        let boot = when.section("boot").map(BootKeys::read).unwrap_or_default();
+        let boot = when.section("boot").map(|keys| BootKeys::read(keys, names.definitions));
+        let boot = boot.unwrap_or_default();
         let lease = when.section("lease").map(|keys| lease::span(keys, fits_default));
         Conditional {
             condition,

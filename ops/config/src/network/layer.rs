@@ -13,7 +13,8 @@ use crate::expression::Names;
 use crate::value;
 use ops_config_file::{ConfigValue, Section};
 use replication_ledger::{
-    Allocation, Boot, ClassFamily, Conditional, OptionValue, Settings, VendorClass, Vpn,
+    Allocation, Boot, ClassFamily, Conditional, KeyDefinition, OptionValue, Settings, VendorClass,
+    Vpn,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -37,6 +38,8 @@ pub(super) struct Layer<'a> {
     /// The names of its classes, in their order.
     pub(super) class_names: Rc<Vec<String>>,
     pub(super) class_families: Rc<[ClassFamily]>,
+    /// Its named keys.
+    pub(super) keys: Rc<[KeyDefinition]>,
     pub(super) conditionals: Vec<Conditional>,
     /// The settings for the IPv6 subnets of the cluster or network.
     pub(super) ipv6: Rc<Layer6>,
@@ -55,6 +58,7 @@ impl<'a> Layer<'a> {
         // The check is here, so that a problem is not reported again for each subnet.
         lease.check();
         let vpns: Rc<Vpns<'a>> = Rc::default();
+        let definitions = Definitions::read(root).merging(settings.merges_vendor_options);
         let clients = root.section("clients").map(|mut section| {
             let packet_rules = &mut settings.packet_rules;
             let mut set = |key, rule: &mut bool| {
@@ -71,9 +75,9 @@ impl<'a> Layer<'a> {
             let relays = section.take("permitted_relays");
             let relays = relays.map(|item| item.parse_each(value::prefix));
             settings.packet_rules.permitted_relays = relays.unwrap_or_default();
-            ClientKeys::read(section)
+            ClientKeys::read(section, &definitions)
         });
-        let boot = root.section("boot").map(|section| BootKeys::read(section).values);
+        let boot = root.section("boot").map(|section| BootKeys::read(section, &definitions).values);
         Layer {
             lease,
             clients: clients.unwrap_or_default(),
@@ -82,10 +86,11 @@ impl<'a> Layer<'a> {
             vpn: Vpn::GLOBAL,
             vpns,
             allocation: None,
-            definitions: Rc::new(Definitions::read(root).merging(settings.merges_vendor_options)),
             class_names: Rc::default(),
             class_families: Rc::default(),
-            ipv6: Rc::new(Layer6::of_cluster(root, &mut settings.ipv6)),
+            keys: Rc::default(),
+            ipv6: Rc::new(Layer6::of_cluster(root, &definitions, &mut settings.ipv6)),
+            definitions: Rc::new(definitions),
             conditionals: Vec::new(),
         }
     }
@@ -95,6 +100,7 @@ impl<'a> Layer<'a> {
         Names {
             definitions: &self.definitions,
             classes: &self.class_names,
+            keys: &self.keys,
             family: ClassFamily::Ipv4,
         }
     }
@@ -112,10 +118,11 @@ impl<'a> Layer<'a> {
             None => self.lease.clone(),
         };
         let clients = match section.section("clients") {
-            Some(keys) => ClientKeys::read(keys).within(&self.clients),
+            Some(keys) => ClientKeys::read(keys, &self.definitions).within(&self.clients),
             None => self.clients.clone(),
         };
-        let boot = section.section("boot").map(BootKeys::read).unwrap_or_default();
+        let boot = section.section("boot").map(|keys| BootKeys::read(keys, &self.definitions));
+        let boot = boot.unwrap_or_default();
         let own = section.section("options").map(|keys| options::read(&keys, &self.definitions));
         let own = own.unwrap_or_default();
         let vpn = section.take("vpn").and_then(|item| self.vpns.read(&item));
@@ -134,6 +141,7 @@ impl<'a> Layer<'a> {
             definitions: Rc::clone(&self.definitions),
             class_names: Rc::clone(&self.class_names),
             class_families: Rc::clone(&self.class_families),
+            keys: Rc::clone(&self.keys),
             ipv6: Rc::clone(&self.ipv6),
         }
     }

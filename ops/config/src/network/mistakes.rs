@@ -79,7 +79,10 @@ fn names_router(options: &[OptionValue]) -> bool {
 }
 
 fn has_default_route(routes: &OptionValue) -> bool {
-    ClasslessRoutes::decode(&routes.data).is_ok_and(|mut routes| routes.any(|it| it.width == 0))
+    // The results of a computed value are unknown here.
+    !routes.computed.is_empty()
+        || ClasslessRoutes::decode(&routes.data)
+            .is_ok_and(|mut routes| routes.any(|it| it.width == 0))
 }
 
 #[cfg(test)]

@@ -3,6 +3,7 @@
 pub(crate) mod boot;
 mod classes;
 pub(crate) mod clients;
+mod computed;
 mod conditionals;
 pub(crate) mod definitions;
 mod description;
@@ -10,6 +11,7 @@ mod dns;
 mod draft_numbers;
 pub(crate) mod hooks;
 mod key_secret;
+mod keys;
 mod layer;
 mod lease;
 mod leasequery;
@@ -27,7 +29,7 @@ pub(crate) mod vendor_options;
 pub(crate) mod vpns;
 
 use super::expression::Names;
-use super::{old_names, value};
+use super::{named_key, old_names, value};
 use boot::BootKeys;
 use layer::{Layer, NetworkKeys};
 use ops_config_file::{ConfigValue, InvalidFile, Problem, Problems, Section, parse};
@@ -35,9 +37,9 @@ use outline::Outline;
 use placed::{listed, placed, values};
 use pools::Pools;
 use replication_ledger::{
-    AddressRange, Allocation, AutoPartnerDown, Boot, ClientRules, Conditional, LeaseTimes,
-    MemberId, OptionValue, Prefix, Prefix6, Reservation, ReservationKey, Settings, Subnet,
-    SubnetDescription, Vpn, VpnAddress, VpnNumber,
+    AddressRange, Allocation, AutoPartnerDown, Boot, ClientRules, Conditional, KeyDefinition,
+    LeaseTimes, MemberId, OptionValue, Prefix, Prefix6, Reservation, ReservationKey, Settings,
+    Subnet, SubnetDescription, Vpn, VpnAddress, VpnNumber,
 };
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
@@ -189,6 +191,8 @@ fn read(
         settings.options = options::read(&section, &cluster.definitions);
     }
     settings.vendor_classes = layer::vendor_classes(&mut root, &cluster.definitions);
+    settings.keys = keys::read(&mut root, &cluster.definitions);
+    cluster.keys = settings.keys[..].into();
     settings.classes = classes::read(&mut root, &cluster);
     cluster.class_names = Rc::new(settings.classes.iter().map(|c| c.name.clone()).collect());
     cluster.class_families = settings.classes.iter().map(|class| class.family).collect();
@@ -375,9 +379,10 @@ fn read_reservation<'a>(
         .and_then(|item| item.parse(value::address));
     let host_name = section.take("hostname").and_then(|item| item.text().map(str::to_owned));
     let options = section.section("options").map(|keys| options::read(&keys, names.definitions));
-    let boot = section.section("boot").map(|section| BootKeys::read(section).values);
+    let boot =
+        section.section("boot").map(|section| BootKeys::read(section, names.definitions).values);
     let client_id: ReadKey = |text| value::hex(text).map(ReservationKey::ClientIdentifier);
-    let mut keys = take_keys(&mut section);
+    let mut keys = take_keys(&mut section, names.keys, false);
     keys.extend(section.take("client-id").map(|item| item.parse(client_id)));
     let expression = section.take("match");
     let condition = expression.as_ref().and_then(|item| classes::condition(item, names));
@@ -398,7 +403,7 @@ fn read_reservation<'a>(
     let options = options.unwrap_or_default();
     let boot = boot.unwrap_or_default();
     let condition = condition.map(Box::new);
-    if let Some(transfer) = transfer.as_ref().filter(|_| !key.names_line()) {
+    if let Some(transfer) = transfer.as_ref().filter(|_| !key.names_line(names.keys)) {
         transfer.fail(crate::hosts::TRANSFER_NEEDS_LINE);
     }
     let (address, allows_transfer) = (address?, transfer.is_some());
@@ -408,7 +413,11 @@ fn read_reservation<'a>(
 type ReadKey = fn(&str) -> Result<ReservationKey, String>;
 
 /// Reads the keys by which reservations of both families name a client. Wrong ones are `None`.
-fn take_keys(section: &mut Section<'_>) -> Vec<Option<ReservationKey>> {
+fn take_keys(
+    section: &mut Section<'_>,
+    defined: &[KeyDefinition],
+    is_ipv6: bool,
+) -> Vec<Option<ReservationKey>> {
     let mut keys = Vec::new();
     let mut key = |name, read: ReadKey| {
         if let Some(item) = section.take(name) {
@@ -420,7 +429,11 @@ fn take_keys(section: &mut Section<'_>) -> Vec<Option<ReservationKey>> {
     key("remote-id", |text| value::identifier(text).map(ReservationKey::RemoteId));
     key("subscriber-id", |text| value::identifier(text).map(ReservationKey::SubscriberId));
     key("relay-id", |text| value::identifier(text).map(ReservationKey::RelayId));
-    key("key", crate::named_key::parse);
+    let named = |text: &str| {
+        let key = named_key::parse(text)?;
+        named_key::check(&key, defined, &[is_ipv6]).map(|()| key)
+    };
+    keys.extend(section.take("key").map(|item| item.parse(named)));
     keys
 }
 

@@ -1,8 +1,10 @@
 //! `dns` inside `[clients]`: which clients get names in DNS, for each level of the file.
 
+use super::computed;
+use crate::expression::Names;
 use crate::value;
-use ops_config_file::Section;
-use replication_ledger::NameRules;
+use ops_config_file::{ConfigValue, Section};
+use replication_ledger::{NameRules, Operation, Shape, Value};
 
 /// The time to live is stored in thousandths of the lease time.
 const WHOLE_PERMILLE: f64 = 1000.0;
@@ -20,13 +22,15 @@ pub(super) struct NameKeys {
     client_domain: Option<bool>,
     hyphenate: Option<bool>,
     generated: Option<String>,
+    /// `Some(None)` cancels the value of an outer level.
+    computed: Option<Option<Value>>,
     ttl_permille: Option<u16>,
     ttl_min_seconds: Option<u32>,
     ttl_max_seconds: Option<u32>,
 }
 
 impl NameKeys {
-    pub(super) fn read(mut section: Section<'_>) -> NameKeys {
+    pub(super) fn read(mut section: Section<'_>, fields: Names<'_>) -> NameKeys {
         let mut boolean = |key| section.take(key).and_then(|item| item.boolean());
         let updates = boolean("updates");
         let without_fqdn = boolean("without_fqdn");
@@ -35,6 +39,7 @@ impl NameKeys {
         let client_domain = boolean("client_domain");
         let hyphenate = section.take("replacement").and_then(|item| item.parse(is_hyphen));
         let generated = section.take("generated").and_then(|item| item.parse(prefix));
+        let computed = section.take("name").map(|item| computed_name(&item, fields));
         let ttl_permille = section
             .take("ttl")
             .and_then(|item| item.fraction())
@@ -57,6 +62,7 @@ impl NameKeys {
             client_domain,
             hyphenate,
             generated,
+            computed,
             ttl_permille,
             ttl_min_seconds,
             ttl_max_seconds,
@@ -73,6 +79,7 @@ impl NameKeys {
             client_domain: self.client_domain.or(outer.client_domain),
             hyphenate: self.hyphenate.or(outer.hyphenate),
             generated: self.generated.or_else(|| outer.generated.clone()),
+            computed: self.computed.or_else(|| outer.computed.clone()),
             ttl_permille: self.ttl_permille.or(outer.ttl_permille),
             ttl_min_seconds: self.ttl_min_seconds.or(outer.ttl_min_seconds),
             ttl_max_seconds: self.ttl_max_seconds.or(outer.ttl_max_seconds),
@@ -90,11 +97,40 @@ impl NameKeys {
             client_domain: self.client_domain.unwrap_or(usual.client_domain),
             hyphenate: self.hyphenate.unwrap_or(usual.hyphenate),
             generated_prefix: self.generated.clone().unwrap_or_default(),
+            computed: self.computed.clone().flatten(),
             ttl_permille: self.ttl_permille.unwrap_or(usual.ttl_permille),
             ttl_min_seconds: self.ttl_min_seconds.unwrap_or(usual.ttl_min_seconds),
             ttl_max_seconds: self.ttl_max_seconds.unwrap_or(usual.ttl_max_seconds),
         }
     }
+}
+
+/// Reads `name`. Returns `None` for "client", which selects the name that the client sends.
+fn computed_name(item: &ConfigValue<'_>, fields: Names<'_>) -> Option<Value> {
+    if !item.is_table() {
+        if item.text()? != "client" {
+            item.fail(
+                "must be { compute = '…' }, or \"client\" for the name that the client sends",
+            );
+        }
+        return None;
+    }
+    let item = computed::item_of(item)?;
+    let value = computed::parse(&item, fields, true)?;
+    let has_dot = |operation: &Operation| match operation {
+        Operation::Constant(text)
+        | Operation::Hex { separator: text }
+        | Operation::Digits { separator: text, .. } => text.contains(&b'.'),
+        _ => false,
+    };
+    if value.operations.iter().any(has_dot) {
+        item.fail(
+            "a computed name is a single label; use hyphens, and put the domain in `name_suffix`",
+        );
+    } else if let Some(reason) = computed::mismatch(&value, Shape::HostName) {
+        item.fail(reason);
+    }
+    Some(value)
 }
 
 /// Parses the replacement for characters that names cannot have: a hyphen or nothing.

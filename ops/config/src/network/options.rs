@@ -1,9 +1,10 @@
 //! The options in the configuration, by name or by code.
 
+use super::computed;
 use super::definitions::{self, Definitions, Space};
 use crate::value;
 use ops_config_file::{ConfigValue, Section};
-use replication_ledger::{Octets, OptionValue, Sending};
+use replication_ledger::{ClassFamily, ComputedPart, Octets, OptionValue, Sending};
 use server_wire::options::registry;
 use server_wire::{Format, OptionCode, PART_LEN_MAX, TextError, VendorBlocks};
 use std::collections::BTreeMap;
@@ -12,7 +13,7 @@ use std::collections::BTreeMap;
 pub(crate) fn read(section: &Section<'_>, definitions: &Definitions) -> Vec<OptionValue> {
     let mut found: Vec<(OptionValue, ConfigValue<'_>)> = Vec::new();
     for (name, item) in section.entries() {
-        let option = match is_long_form(name, &item) {
+        let option = match is_long_form(name, &item, definitions) {
             true => in_long_form(name, &item, definitions),
             false => by_name(name, &item, definitions),
         };
@@ -31,7 +32,11 @@ const VENDOR: OptionCode = OptionCode::VENDOR_SPECIFIC_INFORMATION;
 const ENTERPRISES: OptionCode = OptionCode::VI_VENDOR_SPECIFIC;
 
 /// Reads the blocks of option 125: for each enterprise number, its sub-options.
-fn enterprises(section: &Section<'_>, definitions: &Definitions) -> Option<Vec<u8>> {
+fn enterprises(
+    section: &Section<'_>,
+    definitions: &Definitions,
+    parts: &mut Vec<ComputedPart>,
+) -> Option<Vec<u8>> {
     let mut data = Vec::new();
     for (number, item) in section.entries() {
         let Ok(enterprise) = number.parse() else {
@@ -39,7 +44,7 @@ fn enterprises(section: &Section<'_>, definitions: &Definitions) -> Option<Vec<u
             continue;
         };
         let Some(space) = item.section() else { continue };
-        let block = sub_options(&space, Space::Enterprise(enterprise), definitions);
+        let block = sub_options(&space, Space::Enterprise(enterprise), definitions, parts);
         if VendorBlocks::encode_block(enterprise, &block, &mut data).is_none() {
             item.fail(format!(
                 "the sub-options total {} octets; the limit per enterprise number is 255",
@@ -51,17 +56,24 @@ fn enterprises(section: &Section<'_>, definitions: &Definitions) -> Option<Vec<u
 }
 
 /// Reads sub-options by the names of their definitions, or by number. Their values are text, or
-/// hexadecimal after "0x". The result is sorted by code.
-fn sub_options(section: &Section<'_>, space: Space, definitions: &Definitions) -> Vec<u8> {
+/// hexadecimal after "0x". Returns the constant ones, and appends the computed ones to `parts`. Both
+/// are sorted by code.
+fn sub_options(
+    section: &Section<'_>,
+    space: Space,
+    definitions: &Definitions,
+    parts: &mut Vec<ComputedPart>,
+) -> Vec<u8> {
     let mut found: BTreeMap<u8, Vec<u8>> = BTreeMap::new();
+    let mut computed: BTreeMap<u8, ComputedPart> = BTreeMap::new();
     for (name, item) in section.entries() {
         let number = name.parse::<u8>().ok().filter(|code| *code < u8::MAX);
         let known = definitions
             .by_name(space, name)
             .or_else(|| number.and_then(|code| definitions.by_code(space, code)));
-        let (code, value) = match (known, number) {
-            (Some(known), _) => (known.code, encode_as(known.format, name, &item)),
-            (None, Some(code)) => (code, item.parse(value::identifier).map(|v| v.to_vec())),
+        let (code, format) = match (known, number) {
+            (Some(known), _) => (known.code, Some(known.format)),
+            (None, Some(code)) => (code, None),
             (None, None) => {
                 item.fail(format!(
                     "unknown sub-option; use its numeric code, or add an [[option_definition]] \
@@ -70,15 +82,34 @@ fn sub_options(section: &Section<'_>, space: Space, definitions: &Definitions) -
                 continue;
             }
         };
+        if found.contains_key(&code) || computed.contains_key(&code) {
+            item.fail(format!("sub-option {code} is set twice; remove the duplicate"));
+            continue;
+        }
+        if item.is_table() {
+            let part = computed::item_of(&item).and_then(|item| {
+                computed::whole(&item, computed::shape(format), definitions, ClassFamily::Ipv4)
+            });
+            computed.extend(part.map(|part| (code, part)));
+            continue;
+        }
+        let value = match format {
+            Some(format) => encode_as(format, name, &item),
+            None => item.parse(value::identifier).map(|octets| octets.to_vec()),
+        };
         let Some(value) = value else { continue };
         if value.len() > PART_LEN_MAX {
             item.fail(format!(
                 "the value is {} octets long; the limit per sub-option is 255",
                 value.len()
             ));
-        } else if found.insert(code, value).is_some() {
-            item.fail(format!("sub-option {code} is set twice; remove the duplicate"));
+        } else {
+            found.insert(code, value);
         }
+    }
+    let enterprise = if let Space::Enterprise(number) = space { Some(number) } else { None };
+    for (code, part) in computed {
+        parts.push(ComputedPart { sub_option: Some(code.into()), enterprise, ..part });
     }
     // The length is at most 255, so it fits.
     found
@@ -97,15 +128,21 @@ pub(super) fn within(mut own: Vec<OptionValue>, outer: &[OptionValue]) -> Vec<Op
     own
 }
 
-/// True for a table with the key `value`. A table without `send`, or without both `value` and `format`,
-/// has sub-options if the option can have them.
-fn is_long_form(name: &str, item: &ConfigValue<'_>) -> bool {
+/// True for a table with the key `value`. A table without `send`, `compute`, or both `value` and
+/// `format`, has sub-options if the option can have them.
+fn is_long_form(name: &str, item: &ConfigValue<'_>, definitions: &Definitions) -> bool {
     let has_sub_options = matches!(OptionCode::by_name(name), Some(VENDOR | ENTERPRISES));
     let has = |wanted: &str| {
         item.section()
             .is_some_and(|section| section.entries().iter().any(|(key, _)| *key == wanted))
     };
-    item.is_table() && (!has_sub_options || has("send") || (has("value") && has("format")))
+    // A definition may name a sub-option `compute`.
+    let is_sub_option = definitions.by_name(Space::Vendor, computed::KEY).is_some();
+    item.is_table()
+        && (!has_sub_options
+            || has("send")
+            || has(computed::KEY) && !is_sub_option
+            || has("value") && has("format"))
 }
 
 /// Reads `{ code = …, value = …, format = …, send = … }`.
@@ -127,20 +164,31 @@ fn in_long_form(
         let given = code.and_then(|item| item.integer(1..=254));
         // The upper bound is that of an octet.
         let code = given.map(|code| OptionCode(code as u8)).or(named)?;
-        // The name of a host may be for DNS alone.
-        if code != OptionCode::HOST_NAME {
-            refuse_set_by_server(code, item)?;
-        }
+        refuse_set_by_server(code, item)?;
         return Some(OptionValue { sending, ..OptionValue::new(code.0, Vec::new()) });
     }
-    let value =
-        section.need("value", "specify the value as text, or in hexadecimal with a \"0x\" prefix");
+    let (value, compute) = value_or_compute(&mut section);
     let format = section.take("format");
     section.finish();
     let code = match code {
         Some(code) => Some(OptionCode(code.integer(1..=254)? as u8)),
         None => None,
     };
+    if let Some(compute) = compute {
+        let own = definitions.by_name(Space::Options, name).filter(|_| code.is_none());
+        let code = code.or(named)?;
+        refuse_set_by_server(code, item)?;
+        let standard = code.definition().filter(|_| !code.is_private_for_clients());
+        let format = match format {
+            Some(format) => Some(format.parse(definitions::format)?),
+            None => standard.map(|known| known.format).or_else(|| {
+                own.or_else(|| definitions.by_code(Space::Options, code.0)).map(|own| own.format)
+            }),
+        };
+        let shape = computed::shape_of_option(code, format);
+        let computed = [computed::whole(&compute, shape, definitions, ClassFamily::Ipv4)?].into();
+        return Some(OptionValue { sending, computed, ..OptionValue::new(code.0, Vec::new()) });
+    }
     let option = match (code, format) {
         (_, Some(format)) => {
             let code = code.or(named)?;
@@ -157,6 +205,20 @@ fn in_long_form(
         }
     };
     Some(OptionValue { sending, ..option })
+}
+
+/// Takes `value` or `compute` of an option's long form. At most one of them is returned.
+pub(super) fn value_or_compute<'a>(
+    section: &mut Section<'a>,
+) -> (Option<ConfigValue<'a>>, Option<ConfigValue<'a>>) {
+    let Some(compute) = section.take(computed::KEY) else {
+        let advice = "specify the value as text, or in hexadecimal with a \"0x\" prefix";
+        return (section.need("value", advice), None);
+    };
+    if let Some(value) = section.take("value") {
+        value.fail("an option cannot have both `value` and `compute`; remove one");
+    }
+    (None, Some(compute))
 }
 
 pub(super) fn sending(text: &str) -> Result<Sending, String> {
@@ -198,17 +260,20 @@ fn by_name(name: &str, item: &ConfigValue<'_>, definitions: &Definitions) -> Opt
         ));
         return None;
     }
+    let mut parts = Vec::new();
     let data = match code {
-        VENDOR if item.is_table() => sub_options(&item.section()?, Space::Vendor, definitions),
-        ENTERPRISES if item.is_table() => enterprises(&item.section()?, definitions)?,
+        VENDOR if item.is_table() => {
+            sub_options(&item.section()?, Space::Vendor, definitions, &mut parts)
+        }
+        ENTERPRISES if item.is_table() => enterprises(&item.section()?, definitions, &mut parts)?,
         _ => return Some(OptionValue::new(code.0, encode(code, item)?)),
     };
-    if data.is_empty() {
+    if data.is_empty() && parts.is_empty() {
         item.fail("must not be empty");
         return None;
     }
     let merges = code == ENTERPRISES && definitions.merges_vendor_options;
-    Some(OptionValue { merges, ..OptionValue::new(code.0, data) })
+    Some(OptionValue { merges, computed: parts.into(), ..OptionValue::new(code.0, data) })
 }
 
 fn by_code(
@@ -268,7 +333,6 @@ pub(super) fn instead_of(code: OptionCode) -> Option<&'static str> {
     match code.0 {
         51 | 58 | 59 => Some("use the `lease` section instead"),
         54 => Some("set `server_id` in member.toml instead"),
-        12 => Some("set `hostname` in a reservation instead"),
         50 | 52 | 53 | 55 | 57 | 61 | 82 | 90 | 91 | 92 | 118 | 221 => Some(
             "the server handles this option automatically, so remove it from the configuration",
         ),

@@ -46,7 +46,8 @@ impl<'a> Pools<'a> {
         let own = table.section("options").map(|keys| options::read(&keys, &layer.definitions));
         let fits_default = layer.lease.fits_default();
         let lease = table.section("lease").map(|keys| lease::span(keys, fits_default));
-        let boot = table.section("boot").map(BootKeys::read).unwrap_or_default();
+        let boot = table.section("boot").map(|keys| BootKeys::read(keys, &layer.definitions));
+        let boot = boot.unwrap_or_default();
         let conditionals = conditionals::read(&mut table, layer.names(), fits_default, Vec::new());
         let allocation = table.take("allocation").and_then(|item| item.parse(allocation));
         table.finish();

@@ -121,7 +121,9 @@ impl<V: LedgerView> Judge<'_, V> {
     // [AV-Q4] The lease of another client must end, and every server must know that.
     fn of_binding(&self, key: LeaseKey, reserved: Reserved<'_>) -> Option<Delay> {
         let binding = self.view.binding(key).filter(|known| known.state != BindingState::Free)?;
-        let is_own = reserved.fits_holder(binding) || Layout::of(self.view).admits_holder(binding);
+        let layout = Layout::of(self.view);
+        let is_own =
+            reserved.fits_holder(binding, layout.settings) || layout.admits_holder(binding);
         let Some(wait) = wait_of(self.view, key) else {
             return match binding.state {
                 _ if is_own => None,

@@ -135,6 +135,12 @@ fn describe() {
         Unit::Count,
         "Total number of duplicate address assignments detected in the cluster."
     );
+    describe_counter!(
+        "leasehold_values_discarded_total",
+        Unit::Count,
+        "Total number of computed values that were discarded, because they were too long or did not \
+         fit the format of their option or boot field."
+    );
     describe_gauge!(
         "leasehold_certificate_end_seconds",
         Unit::Seconds,
@@ -276,6 +282,10 @@ pub(crate) fn refresh(
     gauge!("leasehold_redundant").set(one_if(redundancy.redundant));
     // The count is committed. So it is the same on every member, even after a restart.
     counter!("leasehold_lease_conflicts_total").absolute(conflicts);
+    for reason in server_rules::Discarded::ALL {
+        counter!("leasehold_values_discarded_total", "reason" => reason.as_str())
+            .absolute(reason.total());
+    }
     // Alerts use the highest free count of all members, so missing leases would hide a full pool.
     if backend.incomplete().is_none() {
         pools.show(overview.capacity.pools().map(|used| (used, count_states(backend, used.pool))));

@@ -8,9 +8,12 @@ use ops_import::kea_option_name;
 use replication_ledger::{OptionValue, OptionValue6, Sending};
 use server_wire::{OptionCode, v6};
 
+/// Kea has no notation for computed options, so only constant options and sub-options are shown.
 pub(crate) fn option_data4(options: &[OptionValue]) -> Vec<OptionData> {
     use server_wire::Format::*;
-    let shown = options.iter().map(|option| {
+    let constant =
+        options.iter().filter(|option| option.computed.is_empty() || !option.data.is_empty());
+    let shown = constant.map(|option| {
         let format = OptionCode(option.code).definition().map(|known| known.format).filter(|it| {
             matches!(it, Boolean | U8 | U8List | U16 | U16List | U32 | I32 | Text)
                 || matches!(it, Address | AddressList | AddressesOrNone | DomainName | DomainList)
@@ -25,7 +28,9 @@ pub(crate) fn option_data4(options: &[OptionValue]) -> Vec<OptionData> {
 
 pub(crate) fn option_data6(options: &[OptionValue6]) -> Vec<OptionData> {
     use v6::Format::*;
-    let shown = options.iter().map(|option| {
+    let constant =
+        options.iter().filter(|option| option.computed.is_empty() || !option.data.is_empty());
+    let shown = constant.map(|option| {
         let format =
             v6::OptionCode(option.code).definition().map(|known| known.format).filter(|it| {
                 matches!(it, U8 | U16List | RefreshTime | RetransmissionTime | Text | Url)

@@ -70,13 +70,13 @@ impl Reservation {
     /// True if the client of this binding may be the one of the reservation. An expression tests a
     /// message and not a binding, so every client may be the one of a reservation with an
     /// expression.
-    pub fn may_name_holder(&self, binding: &Binding) -> bool {
+    pub fn may_name_holder(&self, binding: &Binding, settings: &Settings) -> bool {
         match &self.key {
             ReservationKey::Hardware(_)
             | ReservationKey::ClientIdentifier(_)
             | ReservationKey::Duid(_) => self.names_holder(binding),
             ReservationKey::Matching(_) => true,
-            line => line.is_line_of(binding),
+            line => line.is_line_of(binding.stored_fields(), settings),
         }
     }
 }

@@ -6,8 +6,8 @@ use crate::hosts::reserved::rival_of_hosts;
 use crate::view::LedgerTable;
 use crate::{
     BindingState, ConfigChange, Event, Globals, Host, HostChange, HostRevision, HostTable,
-    KeyRange, Layout, LeaseKey, LeaseKeys, Outcome, Refusal, ReplacedHost, Reserved, Settings,
-    Spaces, Version,
+    KeyRange, Layout, LeaseKey, LeaseKeys, Outcome, Refusal, ReplacedHost, ReservationKey,
+    Reserved, Settings, Spaces, Version,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -111,6 +111,10 @@ impl<T: LedgerTable> Applying<'_, T> {
         for (name, host) in wanted {
             let Some(host) = host else { continue };
             let globals = self.table.globals();
+            let mut defined = host.keys.iter().filter_map(ReservationKey::defined);
+            if defined.any(|key| globals.settings.key(&key.name).is_none()) {
+                return Err(Refusal::UnknownKey);
+            }
             has_room(&globals.settings, self.table.hosts(), &host)?;
             let mut host = Host { changed_index: self.index, ..Arc::unwrap_or_clone(host) };
             if host.ipv6.is_some() {

@@ -117,7 +117,8 @@ impl<T: LedgerTable> Applying<'_, T> {
         let mut binding = unpromised(bind, sender, self.index, cltt.log_time());
         renew(&mut binding, BindingEvent::Allocate, until, cltt.log_time());
         binding.state_since = cltt;
-        if reserved.is_some_and(|reserved| !reserved.fits_holder(&binding)) {
+        let settings = &self.table.globals().settings;
+        if reserved.is_some_and(|reserved| !reserved.fits_holder(&binding, settings)) {
             return false;
         }
         if is_held {

@@ -295,6 +295,8 @@ pub struct HostTable {
     by_key: BTreeMap<KeyPlace, Arc<Host>>,
     /// How many keys of each kind there are.
     kinds: [u64; KINDS_LEN],
+    /// The number of values that hosts have for each `[[key]]`, by its name.
+    key_uses: BTreeMap<Octets, u64>,
     by_address: BTreeMap<VpnAddress, Arc<Host>>,
     by_lease_key: BTreeMap<LeaseKey, Arc<Host>>,
     /// The hosts with a host name, by its [`label_hash`] and the hash of their own name.
@@ -342,6 +344,21 @@ impl HostTable {
     /// True if there is no host.
     pub fn is_empty(&self) -> bool {
         self.by_name.is_empty()
+    }
+
+    /// Returns the number of values that hosts have for the `[[key]]` with this name.
+    pub fn key_uses(&self, name: &[u8]) -> u64 {
+        self.key_uses.iter().find(|(known, _)| known[..] == *name).map_or(0, |(_, count)| *count)
+    }
+
+    fn count_key_uses(&mut self, host: &Host, change: i64) {
+        for key in host.keys.iter().filter_map(ReservationKey::defined) {
+            let count = self.key_uses.entry(key.name.clone()).or_default();
+            *count = count.saturating_add_signed(change);
+            if *count == 0 {
+                self.key_uses.remove(&key.name);
+            }
+        }
     }
 
     /// All hosts with this key.
@@ -439,6 +456,7 @@ impl HostTable {
     pub fn set(&mut self, name: &str, host: Option<Arc<Host>>) {
         if let Some(old) = self.by_name.remove(name) {
             self.fingerprint ^= version_hash(&old);
+            self.count_key_uses(&old, -1);
             for (key, scope) in old.scoped_keys() {
                 let all = KeyPlace::all(key.hash(), old.vpn, scope);
                 let place = self.by_key.range(all).find(|(_, host)| host.name == old.name);
@@ -472,6 +490,7 @@ impl HostTable {
         self.by_lease_key.extend(host.lease_keys().map(|key| (key, Arc::clone(&host))));
         self.by_label.extend(label_place(&host).map(|place| (place, Arc::clone(&host))));
         self.fingerprint ^= version_hash(&host);
+        self.count_key_uses(&host, 1);
         self.by_name.insert(name.into(), host);
     }
 }

@@ -99,8 +99,9 @@ impl<'a> Reserved<'a> {
 
     /// True if the holder of this binding is the client, or on its line as the stored option 82 has
     /// it.
-    pub fn fits_holder(&self, binding: &Binding) -> bool {
-        self.names_holder(binding) || self.keys().iter().any(|key| key.is_line_of(binding))
+    pub fn fits_holder(&self, binding: &Binding, settings: &Settings) -> bool {
+        self.names_holder(binding)
+            || self.keys().iter().any(|key| key.is_line_of(binding.stored_fields(), settings))
     }
 
     /// True if a new device on the reserved line takes over the IPv4 lease [AV-Q16].

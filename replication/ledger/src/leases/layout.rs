@@ -141,7 +141,9 @@ impl<'a> Layout<'a> {
     /// False if the IPv4 lease of this binding has left its pool, or is reserved for another client.
     pub fn admits_holder(self, binding: &Binding) -> bool {
         let found = self.find(Claim::ipv4(binding.address, &binding.client, None));
-        found.is_ok_and(|reserved| reserved.is_none_or(|it| it.fits_holder(binding)))
+        found.is_ok_and(|reserved| {
+            reserved.is_none_or(|owner| owner.fits_holder(binding, self.settings))
+        })
     }
 
     /// Cuts a range into parts of one use each, in order.

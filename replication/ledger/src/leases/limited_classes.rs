@@ -5,25 +5,45 @@
 //! or last extended. So all members count alike.
 
 use crate::IaType;
-use crate::types::stable_hash::stable_hash;
+use crate::types::stable_hash::{stable_hash, stable_hash_64};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// The number of a class.
+/// The number under which leases are counted: that of a class, or of one key value within a class.
+///
+/// The numbers of classes have 32 bits. Integers are stored with a variable length, so these have
+/// the same bytes as in data formats before 9.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
-pub struct ClassNumber(pub u32);
+pub struct ClassNumber(pub u64);
 
 impl ClassNumber {
+    /// The bit that distinguishes the numbers of key values.
+    const OF_KEY: u64 = 1 << 63;
+
     /// The number of the class with this name. If two names have the same number, the configuration
     /// is refused.
     pub fn of(name: &str) -> ClassNumber {
-        ClassNumber(stable_hash(name.as_bytes()))
+        ClassNumber(stable_hash(name.as_bytes()).into())
     }
 
     /// The number under which the same class counts its IPv6 leases of this type.
     pub fn of_ipv6(name: &str, ia_type: IaType) -> ClassNumber {
-        ClassNumber(stable_hash(&[&[0xff, ia_type as u8], name.as_bytes()].concat()))
+        ClassNumber(stable_hash(&[&[0xff, ia_type as u8], name.as_bytes()].concat()).into())
+    }
+
+    /// The number under which a class counts the leases with this value of a key. IPv4 leases have
+    /// no `ia_type`. With 32 bits, two of 100,000 subscribers would probably share a limit.
+    pub fn of_key(name: &str, ia_type: Option<IaType>, value: &[u8]) -> ClassNumber {
+        // A name is UTF-8, so 0xff cannot be part of it.
+        let separator = [0xff, ia_type.map_or(0xff, |ia_type| ia_type as u8)];
+        let octets = [name.as_bytes(), &separator, value].into_iter().flatten().copied();
+        ClassNumber(stable_hash_64(octets) | Self::OF_KEY)
+    }
+
+    /// True if this is the number of a key value.
+    pub fn is_of_key(self) -> bool {
+        self.0 & Self::OF_KEY != 0
     }
 }
 

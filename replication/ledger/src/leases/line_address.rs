@@ -115,16 +115,17 @@ impl Binding {
 
 /// True if the operator has declared that the lease belongs to the line at this location.
 pub(crate) fn belongs_to(view: &impl LedgerView, lease: &Binding, location: Location<'_>) -> bool {
+    let settings = &view.globals().settings;
     let is_reserved_for_line = |reserved: Reserved<'_>| {
         reserved.allows_transfer()
-            && reserved
-                .keys()
-                .iter()
-                .any(|key| key.is_line_of(lease) && key.fits_line(|code| location.identifier(code)))
+            && reserved.keys().iter().any(|key| {
+                key.is_line_of(lease.stored_fields(), settings)
+                    && key.fits_line(settings, |code| location.identifier(code))
+            })
     };
     view.globals().version >= IdentifyBy4::SINCE
         && lease.is_ipv4()
-        && (lease.compare_line(location, &view.globals().settings) == LineMatch::Same
+        && (lease.compare_line(location, settings) == LineMatch::Same
             || Reserved::of(view, lease.address).is_some_and(is_reserved_for_line))
 }
 

@@ -511,6 +511,10 @@ pub enum Refusal {
     Overlaps,
     /// A new VPN has the number of an IPv6 space.
     VpnNumberTaken,
+    /// A host has a value for a `[[key]]` that the configuration does not define.
+    UnknownKey,
+    /// The configuration removes a `[[key]]` that hosts use, or changes its value.
+    KeyInUse,
 }
 
 impl Refusal {
@@ -551,6 +555,8 @@ impl Refusal {
             Refusal::SharedKey => "shared_key",
             Refusal::Overlaps => "overlaps",
             Refusal::VpnNumberTaken => "vpn_number_taken",
+            Refusal::UnknownKey => "unknown_key",
+            Refusal::KeyInUse => "key_in_use",
         }
     }
 }
@@ -645,6 +651,14 @@ impl std::fmt::Display for Refusal {
             Refusal::VpnNumberTaken => {
                 "the new VPN's name cannot be used because of a hash collision with another VPN's \
                  name; rename the new VPN"
+            }
+            Refusal::UnknownKey => {
+                "a host reservation uses a key that network.toml does not define; add the [[key]] \
+                 first"
+            }
+            Refusal::KeyInUse => {
+                "host reservations use a [[key]] that the new configuration removes or computes \
+                 differently; define a second key, and move the hosts to it first"
             }
         })
     }

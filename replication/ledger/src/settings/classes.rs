@@ -13,7 +13,10 @@
 //! The caller supplies the value of each field, because this crate reads no messages. The text of
 //! an expression is only in the source of the settings.
 
-use crate::{Boot, Class6, ClassNumber, IaType, LeaseTimes, Octets, OptionValue, Range6};
+use crate::{
+    Boot, Class6, ClassNumber, FieldBuffer, Fields, IaType, KeyLimit, LeaseTimes, Octets,
+    OptionValue, Range6, Relation, Value,
+};
 
 /// A value that a condition tests: a field or an option of the message, or the client's subnet.
 /// Values are octets as in the message.
@@ -63,6 +66,10 @@ pub enum Field {
     Relay6(u16),
     /// The innermost link-address that is not zero.
     LinkAddress,
+    /// The first label of the name in the Client FQDN option.
+    FqdnHostName,
+    /// The address in the reply. Only the values of a reply can use it.
+    LeasedAddress,
 }
 
 /// A part of a field's value: the octets from `start` to before `end`, or to the end of a shorter
@@ -134,10 +141,7 @@ impl Test {
             }),
             Test::StartsWith(octets) => value.starts_with(octets),
             Test::EndsWith(octets) => value.ends_with(octets),
-            // Every value contains the empty string, but `windows` panics for a length of 0.
-            Test::Contains(octets) => {
-                octets.is_empty() || value.windows(octets.len()).any(|part| part == &octets[..])
-            }
+            Test::Contains(octets) => Relation::Contains.holds(value, octets),
         }
     }
 }
@@ -162,6 +166,43 @@ pub enum Question {
     Member(u16),
     /// Is the client a host or in a reservation that counts on its link?
     Known,
+    /// Does this computed value pass the test?
+    Computed(Value, Test),
+    /// Are both values present, and does the relation hold between them?
+    Compare(Value, Relation, Value),
+}
+
+impl Question {
+    /// Answers the question from fields alone, as for a client without classes and reservations.
+    pub fn holds_for(&self, fields: &impl Fields) -> bool {
+        match self {
+            Question::Value(part, test) => {
+                let mut buffer = FieldBuffer::default();
+                fields.get(part.field, &mut buffer).is_some_and(|value| part.passes(test, value))
+            }
+            Question::Member(_) | Question::Known => false,
+            Question::Computed(value, test) => {
+                value.evaluate(fields).is_some_and(|value| test.holds(&value))
+            }
+            Question::Compare(left, relation, right) => left.evaluate(fields).is_some_and(|left| {
+                right.evaluate(fields).is_some_and(|right| relation.holds(&left, &right))
+            }),
+        }
+    }
+
+    /// Returns the work that an answer takes: one comparison, and the operations of its values.
+    pub fn cost(&self) -> usize {
+        1 + self.values().map(|value| value.operations.len()).sum::<usize>()
+    }
+
+    fn values(&self) -> impl Iterator<Item = &Value> {
+        let values = match self {
+            Question::Computed(value, _) => [Some(value), None],
+            Question::Compare(left, _, right) => [Some(left), Some(right)],
+            Question::Value(..) | Question::Member(_) | Question::Known => [None, None],
+        };
+        values.into_iter().flatten()
+    }
 }
 
 /// A question, and the next step for each answer.
@@ -216,6 +257,22 @@ impl Condition {
         }
         // There is no step at [`FAILS`], nor at a position beyond the end of a damaged condition.
         false
+    }
+
+    /// See [`Question::holds_for`].
+    pub(crate) fn holds_for(&self, fields: &impl Fields) -> bool {
+        self.holds(|question| question.holds_for(fields))
+    }
+
+    /// Returns the fields that the condition uses.
+    pub(crate) fn fields(&self) -> impl Iterator<Item = Field> {
+        self.steps.iter().flat_map(|step| {
+            let tested = match &step.question {
+                Question::Value(part, _) => Some(part.field),
+                _ => None,
+            };
+            tested.into_iter().chain(step.question.values().flat_map(Value::fields))
+        })
     }
 }
 
@@ -282,6 +339,11 @@ impl ClassFamily {
     pub fn has_ipv6(self) -> bool {
         self != ClassFamily::Ipv4
     }
+
+    /// True if it includes DHCPv6 clients, or DHCPv4 clients if `is_ipv6` is false.
+    pub fn has(self, is_ipv6: bool) -> bool {
+        if is_ipv6 { self.has_ipv6() } else { self.has_ipv4() }
+    }
 }
 
 /// A class of clients: `[[class]]` in `network.toml`.
@@ -311,6 +373,8 @@ pub struct Class {
     pub family: ClassFamily,
     /// Settings for its DHCPv6 clients. Of the others, only `is_ignored` counts for them.
     pub ipv6: Class6,
+    /// The limits for its clients that have the same value of a key.
+    pub key_limit: Option<KeyLimit>,
 }
 
 impl Class {
@@ -328,6 +392,7 @@ impl Class {
             is_ignored: false,
             family: ClassFamily::default(),
             ipv6: Class6::default(),
+            key_limit: None,
         }
     }
 

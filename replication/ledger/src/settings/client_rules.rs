@@ -1,6 +1,6 @@
 //! Settings for clients, where the RFCs leave the choice to the operator.
 
-use crate::{IdentifyBy4, NameRules, Octets, OptionValue, Prefix, VpnNumber};
+use crate::{IdentifyBy4, NameRules, Octets, OptionValue, Prefix, Value, VpnNumber};
 use std::net::Ipv4Addr;
 
 /// The clients that are served without option 53 (RFC 1534 section 2).
@@ -136,6 +136,8 @@ pub struct Boot {
     pub script: Box<str>,
     /// The fields that stay empty, whatever outer levels set: a sum of the constants below.
     pub without: u8,
+    /// The fields that are computed for each reply, by the same constants, in ascending order.
+    pub computed: Box<[(u8, Value)]>,
 }
 
 impl Boot {
@@ -148,14 +150,24 @@ impl Boot {
     /// `script` in [`Boot::without`].
     pub const SCRIPT: u8 = 8;
 
+    /// The longest `server_name`. The field also has a final NUL (RFC 2131 section 2).
+    pub const SERVER_NAME_LEN_MAX: usize = 63;
+    /// The longest `file` or `script`, for the same reason.
+    pub const FILE_LEN_MAX: usize = 127;
+
     /// The fields about which this level decides.
     pub fn decided(&self) -> u8 {
         let set = |is_empty: bool, field: u8| if is_empty { 0 } else { field };
-        self.without
+        self.computed.iter().fold(self.without, |fields, (field, _)| fields | field)
             | set(self.next_server.is_unspecified(), Boot::NEXT_SERVER)
             | set(self.server_name.is_empty(), Boot::SERVER_NAME)
             | set(self.file.is_empty(), Boot::FILE)
             | set(self.script.is_empty(), Boot::SCRIPT)
+    }
+
+    /// Returns the value of a field that is computed.
+    pub fn computed(&self, field: u8) -> Option<&Value> {
+        self.computed.iter().find(|(own, _)| *own == field).map(|(_, value)| value)
     }
 
     /// Returns these values, with those of `other` in place of some fields.
@@ -167,6 +179,10 @@ impl Boot {
             file: of(Boot::FILE).file.clone(),
             script: of(Boot::SCRIPT).script.clone(),
             without: self.without & !fields | other.without & fields,
+            computed: [Boot::NEXT_SERVER, Boot::SERVER_NAME, Boot::FILE, Boot::SCRIPT]
+                .into_iter()
+                .filter_map(|field| Some((field, of(field).computed(field)?.clone())))
+                .collect(),
         }
     }
 }
@@ -179,6 +195,7 @@ impl Default for Boot {
             file: String::new(),
             script: Box::default(),
             without: 0,
+            computed: Box::default(),
         }
     }
 }

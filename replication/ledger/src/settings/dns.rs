@@ -247,6 +247,8 @@ pub struct NameRules {
     /// The beginning of generated names, such as `dhcp-`; the client's address follows it. If it is
     /// empty, clients without a name get none.
     pub generated_prefix: String,
+    /// The label that replaces the name that the client sends.
+    pub computed: Option<crate::Value>,
     /// Time to live in thousandths of the lease time (RFC 4702 section 5).
     pub ttl_permille: u16,
     /// The shortest time to live, in seconds.
@@ -265,6 +267,7 @@ impl Default for NameRules {
             client_domain: true,
             hyphenate: true,
             generated_prefix: String::new(),
+            computed: None,
             ttl_permille: 333,
             ttl_min_seconds: 600,
             ttl_max_seconds: 24 * 3600,

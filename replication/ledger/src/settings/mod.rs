@@ -5,6 +5,7 @@ pub(crate) mod client_rules;
 pub(crate) mod conditionals;
 pub(crate) mod description;
 pub(crate) mod dns;
+pub(crate) mod keys;
 pub(crate) mod leasequery;
 pub(crate) mod named_key;
 pub(crate) mod pools;
@@ -12,11 +13,13 @@ pub(crate) mod reservations;
 pub(crate) mod revisions;
 pub(crate) mod subnet_ids;
 pub(crate) mod v6;
+pub(crate) mod values;
 
 use crate::{
-    Allocation, Boot, Class, ClientRules, Conditional, ConfigChange, ConfigRevision, DnsSettings,
-    Hook, LeasequerySettings, MemberId, Octets, PacketRules, PoolRules, Reservation, Settings6,
-    SubnetDescription, VendorClass, Version, Vpn, VpnAddress, VpnNumber, VpnRange,
+    Allocation, Boot, Class, ClientRules, ComputedPart, Conditional, ConfigChange, ConfigRevision,
+    DnsSettings, Hook, KeyDefinition, LeasequerySettings, MemberId, Octets, PacketRules, PoolRules,
+    Reservation, Settings6, SubnetDescription, VendorClass, Version, Vpn, VpnAddress, VpnNumber,
+    VpnRange,
 };
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -130,6 +133,8 @@ pub struct OptionValue {
     /// True for a table of vendor sub-options that merges with the tables of other levels. In a
     /// list, the values that it inherits from may follow it. Never set in a host.
     pub merges: bool,
+    /// The parts that are computed for each reply. `data` then has only the constant sub-options.
+    pub computed: Box<[ComputedPart]>,
 }
 
 /// The replies that carry a configured option.
@@ -147,7 +152,8 @@ pub enum Sending {
 impl OptionValue {
     /// An option that is sent as usual.
     pub fn new(code: u8, data: impl Into<Octets>) -> OptionValue {
-        OptionValue { code, data: data.into(), sending: Sending::Usual, merges: false }
+        let computed = Box::default();
+        OptionValue { code, data: data.into(), sending: Sending::Usual, merges: false, computed }
     }
 }
 
@@ -271,6 +277,8 @@ pub struct Settings {
     /// Classes with an expression, in the order of the file. Each may refer to the classes before
     /// it.
     pub classes: Vec<Class>,
+    /// The named keys, in the order of the file, which is their precedence.
+    pub keys: Vec<KeyDefinition>,
     /// Settings for dynamic updates of DNS. None if there are no updates.
     pub dns: Option<Box<DnsSettings>>,
     /// The time for which members remember who had an address, in seconds.
@@ -312,6 +320,7 @@ impl Default for Settings {
             packet_rules: PacketRules::default(),
             vendor_classes: Vec::new(),
             classes: Vec::new(),
+            keys: Vec::new(),
             dns: None,
             history_keep_seconds: 7 * 24 * 3600,
             hooks: Vec::new(),

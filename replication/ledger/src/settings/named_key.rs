@@ -1,7 +1,8 @@
 //! Reservation keys that are derived from a message and have a name.
 //!
 //! All of them are one kind of key in the indexes, so a lookup costs the same for any number of
-//! reservations. The only name so far is [`NamedKey::SWITCH_PORT`].
+//! reservations. [`NamedKey::SWITCH_PORT`] is built in, and [`crate::KeyDefinition`] defines the
+//! others.
 
 use crate::Octets;
 use serde::{Deserialize, Serialize};
@@ -35,6 +36,11 @@ impl NamedKey {
         NamedKey { name: Self::SWITCH_PORT.as_bytes().into(), scope: remote_id, value: circuit_id }
     }
 
+    /// Returns a value of a key that the configuration defines.
+    pub fn defined(name: &str, value: Octets) -> NamedKey {
+        NamedKey { name: name.as_bytes().into(), scope: Octets::default(), value }
+    }
+
     /// Borrows the key.
     pub fn borrowed(&self) -> NamedKeyRef<'_> {
         NamedKeyRef { name: &self.name, scope: &self.scope, value: &self.value }
@@ -52,6 +58,16 @@ impl<'a> NamedKeyRef<'a> {
         Some(NamedKeyRef { name, scope: remote_id?, value: circuit_id? })
     }
 
+    /// Returns a value of a key that the configuration defines.
+    pub fn defined(name: &'a str, value: &'a [u8]) -> NamedKeyRef<'a> {
+        NamedKeyRef { name: name.as_bytes(), scope: &[], value }
+    }
+
+    /// True for the built-in key.
+    pub fn is_switch_port(self) -> bool {
+        self.name == NamedKey::SWITCH_PORT.as_bytes()
+    }
+
     /// Returns the scope. That of a switch port is the remote ID.
     pub fn scope(self) -> &'a [u8] {
         self.scope
@@ -65,6 +81,10 @@ impl<'a> NamedKeyRef<'a> {
 
 impl fmt::Display for NamedKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {},{}", String::from_utf8_lossy(&self.name), self.scope, self.value)
+        let name = String::from_utf8_lossy(&self.name);
+        match self.borrowed().is_switch_port() {
+            true => write!(f, "{name} {},{}", self.scope, self.value),
+            false => write!(f, "{name} {}", self.value),
+        }
     }
 }

@@ -2,8 +2,8 @@
 
 use crate::hosts::reserved::names_holder;
 use crate::{
-    Binding, Boot, ClientKey, Condition, HardwareAddress, Location, NamedKey, NamedKeyRef, Octets,
-    OptionValue,
+    Binding, Boot, ClientKey, Condition, HardwareAddress, KeyDefinition, Location, NamedKey,
+    NamedKeyRef, Octets, OptionValue, Settings, StoredFields,
 };
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -55,8 +55,24 @@ impl ReservationKey {
         }
     }
 
+    /// Returns the key if it is a value of a `[[key]]` of the configuration.
+    pub fn defined(&self) -> Option<&NamedKey> {
+        match self {
+            ReservationKey::Named(key) if !key.borrowed().is_switch_port() => Some(key),
+            _ => None,
+        }
+    }
+
     /// True if the key names the line whose relay agent sends these sub-options.
-    pub fn fits_line<'a>(&self, sub_option: impl Fn(u8) -> Option<&'a [u8]>) -> bool {
+    pub(crate) fn fits_line<'a>(
+        &self,
+        settings: &Settings,
+        sub_option: impl Fn(u8) -> Option<&'a [u8]>,
+    ) -> bool {
+        if let Some(key) = self.defined() {
+            let value = settings.key(&key.name).and_then(|known| known.value_of_line(sub_option));
+            return value.is_some_and(|value| *value == *key.value);
+        }
         if let ReservationKey::Named(key) = self {
             let [remote_id, circuit_id] =
                 [Location::REMOTE_ID, Location::CIRCUIT_ID].map(sub_option);
@@ -65,14 +81,26 @@ impl ReservationKey {
         self.relay_sub_option().is_some_and(|(code, id)| sub_option(code) == Some(id))
     }
 
-    /// True if the key is in the option 82 that the binding has stored.
-    pub fn is_line_of(&self, binding: &Binding) -> bool {
-        self.fits_line(|code| binding.relay_sub_option(code))
+    /// True if the key is in the option 82 that the lease has stored, or follows from its stored
+    /// fields. A `[[key]]` that uses other fields fits every lease, so that nobody's address is
+    /// taken away on a guess.
+    pub fn is_line_of(&self, lease: StoredFields<'_>, settings: &Settings) -> bool {
+        match self.defined() {
+            Some(key) => {
+                settings.key(&key.name).is_some_and(|known| known.may_have(lease, &key.value))
+            }
+            None => self.fits_line(settings, |code| lease.details.relay_sub_option(code)),
+        }
     }
 
     /// True if the key consists of identifiers that a relay agent adds.
-    pub fn names_line(&self) -> bool {
-        matches!(self, ReservationKey::Named(_)) || self.relay_sub_option().is_some()
+    pub fn names_line(&self, definitions: &[KeyDefinition]) -> bool {
+        match self.defined() {
+            Some(key) => definitions
+                .iter()
+                .any(|known| *known.name.as_bytes() == *key.name && known.identifies_line()),
+            None => matches!(self, ReservationKey::Named(_)) || self.relay_sub_option().is_some(),
+        }
     }
 
     /// True if the key is the client identifier or the hardware address of this client. Other keys

@@ -161,7 +161,7 @@ impl Draws {
     /// A random subset of two classes.
     fn classes(&mut self) -> LimitedClasses {
         let drawn = self.below(4) as u32;
-        [1, 2].into_iter().filter(|bit| drawn & bit != 0).map(ClassNumber).collect()
+        [1, 2].into_iter().filter(|bit| drawn & bit != 0).map(u64::from).map(ClassNumber).collect()
     }
 
     /// One of 300 addresses in one of three VPNs.

@@ -19,8 +19,8 @@ use crate::limits::{OFFER_SECONDS, OFFERS_MAX, OFFERS_PER_CIRCUIT_MAX};
 use crate::sightings::Sightings;
 use crate::v6::{Infrastructure, Reconfigures};
 use replication_ledger::{
-    Binding, ClientKey, LedgerView, Reserved, Timestamp, VpnAddress, VpnNumber, VpnRange,
-    stable_hash_64,
+    Binding, ClassNumber, ClientKey, Command, LedgerView, Reserved, Timestamp, VpnAddress,
+    VpnNumber, VpnRange, stable_hash_64,
 };
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, VecDeque};
@@ -63,7 +63,9 @@ pub struct Offers {
     /// The circuits that have offers.
     by_circuit: BTreeMap<CircuitKey, CircuitOffers>,
     /// The proposed leases that have no offer, until their outcome is known.
-    uncommitted: Uncommitted,
+    uncommitted: Uncommitted<CircuitKey>,
+    /// The proposed leases that count toward a limit per key, until their outcome is known.
+    uncommitted_of_keys: Uncommitted<ClassNumber>,
     /// Ranges that this member will disown, and the time until which none of their addresses is
     /// offered.
     leaving: Vec<(VpnRange, Timestamp)>,
@@ -294,7 +296,7 @@ impl Offers {
         let is_offered_again = move |address: &VpnAddress| {
             self.by_address.get(address).is_some_and(|it| it.circuit == circuit && counts(it))
         };
-        let dropped = self.uncommitted.on_circuit(circuit, now);
+        let dropped = self.uncommitted.in_group(circuit, now);
         let dropped = dropped.filter(move |(address, _)| !is_offered_again(address));
         offered.map(|(address, offer)| (address, &offer.client)).chain(dropped)
     }
@@ -412,7 +414,31 @@ impl Offers {
         now: Timestamp,
     ) {
         let until = now.plus_seconds(PROPOSAL_SECONDS);
-        self.uncommitted.insert(address, client.clone(), circuit, until);
+        self.uncommitted.insert(address, client.clone(), vec![circuit], until);
+    }
+
+    /// Counts the lease that this command grants toward its limits per key, until it is settled.
+    pub(crate) fn count_toward_keys(&mut self, command: &Command, now: Timestamp) {
+        let (Command::Bind(bind) | Command::Adopt(bind) | Command::Transfer { bind, .. }) = command
+        else {
+            return;
+        };
+        let numbers = bind.classes.numbers().iter().copied().filter(|number| number.is_of_key());
+        let numbers: Vec<ClassNumber> = numbers.collect();
+        if !numbers.is_empty() {
+            let until = now.plus_seconds(PROPOSAL_SECONDS);
+            self.uncommitted_of_keys.expire(now);
+            self.uncommitted_of_keys.insert(bind.address, bind.client.clone(), numbers, until);
+        }
+    }
+
+    /// Returns the leases with this key value that are being committed.
+    pub(crate) fn uncommitted_of_key(
+        &self,
+        number: ClassNumber,
+        now: Timestamp,
+    ) -> impl Iterator<Item = VpnAddress> {
+        self.uncommitted_of_keys.in_group(number, now).map(|(address, _)| address)
     }
 
     /// True if a lease of this address may be on its way into the ledger.
@@ -433,7 +459,7 @@ impl Offers {
         if let Some(Offer { client, circuit, accepted_until: Some(until), .. }) =
             self.by_address.get(&address)
         {
-            self.uncommitted.insert(address, client.clone(), *circuit, *until);
+            self.uncommitted.insert(address, client.clone(), vec![*circuit], *until);
         }
         self.remove(address);
     }
@@ -441,6 +467,7 @@ impl Offers {
     /// Drops the offer of an address, because the outcome of its proposal is known.
     pub fn settle(&mut self, address: VpnAddress) {
         self.uncommitted.remove(address);
+        self.uncommitted_of_keys.remove(address);
         self.remove(address);
     }
 

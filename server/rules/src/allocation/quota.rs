@@ -1,5 +1,5 @@
-//! The limits on the leases of one class, line or MAC address. Each family supplies its settings and
-//! says which leases count.
+//! The limits on the leases of one class, key value, line or MAC address. Each family supplies its
+//! settings and says which leases count.
 //!
 //! Counts are those of the whole cluster, as far as this member knows them. Members that are cut off
 //! from each other count separately.
@@ -63,6 +63,18 @@ pub(crate) fn has<V: LedgerView>(
     binding.is_some_and(|b| b.state == BindingState::Active && b.client == *client)
 }
 
+/// True if the lease of this address is counted under other key values than `number`, because its
+/// client has moved. A lease that is not counted at all predates the limit, and is not refused.
+pub(crate) fn has_other_key<V: LedgerView>(
+    address: VpnAddress,
+    number: ClassNumber,
+    context: &DecisionContext<'_, V>,
+) -> bool {
+    context.view.binding(address).is_some_and(|lease| {
+        !lease.classes.contains(number) && lease.classes.numbers().iter().any(|own| own.is_of_key())
+    })
+}
+
 /// The most leases of a line or a MAC address.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Limit {
@@ -114,6 +126,24 @@ impl<'q, V: LedgerView> Quota<'q, '_, V> {
         let own = own.filter(|it| it.state == BindingState::Active && it.classes.contains(class));
         let count = self.context.view.held_in_class(class) + self.uncommitted as u64;
         is_reached(max, count, || own.count())
+    }
+
+    /// True if a key value has `max` leases, beside `address` and those among the client's `own`
+    /// records. Leases that this server is still committing count too.
+    pub(crate) fn is_key_full<'b>(
+        &self,
+        (number, max): (ClassNumber, u32),
+        address: VpnAddress,
+        own: impl Iterator<Item = &'b Binding>,
+        offers: &Offers,
+    ) -> bool {
+        let DecisionContext { view, now, .. } = *self.context;
+        let is_counted =
+            |lease: &Binding| lease.state == BindingState::Active && lease.classes.contains(number);
+        let pending = (offers.uncommitted_of_key(number, now))
+            .filter(|other| *other != address && !view.binding(*other).is_some_and(is_counted));
+        let pending = pending.take(max as usize).count() as u32;
+        self.is_class_full(number, max - pending, own)
     }
 
     /// Returns the number of free leases that other clients of a line are offered or about to get.

@@ -1,11 +1,15 @@
 //! Evaluates expressions for a client and finds its classes (docs/reference/classes.md).
 //!
-//! Values are read directly from the datagram or the configuration. Only `ignoring-case` copies one.
+//! Values are read directly from the datagram or the configuration. Only `ignoring-case` and
+//! computed values copy them.
 
 use crate::context::DecisionContext;
+use crate::policy::computed::{Discarded, first_label};
+use crate::policy::keys::KeyValues;
 use crate::v4::parsed_message::RelayOptions;
 use replication_ledger::{
-    Class, Condition, Field, Host, LedgerView, PoolRules, Question, Settings, Subnet,
+    Class, Condition, Field, FieldBuffer, Fields, Host, LedgerView, PoolRules, Question, Settings,
+    Subnet,
 };
 use server_wire::{
     Format, Message, OptionCode, RelayAgentInformation, SubOptionCode, VendorBlocks,
@@ -62,7 +66,7 @@ pub(crate) struct ExpressionInputs<'m> {
     /// giaddr of the message, or the stored one.
     giaddr: Ipv4Addr,
     /// The lowest subnet of the client's link, so that all messages of a client have the same one.
-    subnet: Option<&'m Subnet>,
+    pub(crate) subnet: Option<&'m Subnet>,
     /// True if the client is a host, or has a reservation on its link.
     pub(crate) is_known: bool,
     /// The classes that the client is in.
@@ -77,28 +81,22 @@ impl<'m> ExpressionInputs<'m> {
         ExpressionInputs { message, relay, giaddr, subnet: None, is_known, classes }
     }
 
-    /// Finds the classes of a client on the link of this subnet. It is also in those of its host.
+    /// Finds the classes of a client on the link of this subnet. It is also in those of its hosts.
     pub(crate) fn locate<V: LedgerView>(
         &mut self,
         context: &DecisionContext<'m, V>,
         subnet: Option<&Subnet>,
         host: Option<&Host>,
+        keys: &KeyValues<'_>,
     ) {
         let settings = context.settings();
-        context.found(subnet, ClassSet::default());
-        if settings.classes.is_empty() && !context.index.has_expressions() {
-            return;
-        }
-        self.subnet = subnet.and_then(|subnet| lowest_of_link(context, subnet));
         self.classes = ClassSet::default();
-        let of_host = host.map_or(&[][..], |host| &host.classes);
         for (place, class) in settings.classes.iter().enumerate() {
             if !class.family.has_ipv4() {
                 continue;
             }
             // A condition can use only earlier classes, which are known already.
-            if of_host.iter().any(|name| **name == *class.name) || self.satisfies(&class.condition)
-            {
+            if keys.assigns_class(host, &class.name) || self.satisfies(&class.condition) {
                 self.classes.insert(place);
             }
         }
@@ -116,19 +114,29 @@ impl<'m> ExpressionInputs<'m> {
             Question::Member(place) => self.classes.contains(usize::from(*place)),
             Question::Known => self.is_known,
             Question::Value(part, test) => {
-                let mut number = [0; 4];
+                let mut number = FieldBuffer::default();
                 let value = self.value(part.field, &mut number);
                 let holds = |value| part.passes(test, value);
                 value.is_some_and(|value| {
                     holds(value) || without_nul(part.field, value).is_some_and(holds)
                 })
             }
+            Question::Computed(..) | Question::Compare(..) => question.holds_for(self),
         })
+    }
+
+    /// Returns the inputs for the values of a reply with this address, which may be 0.0.0.0.
+    pub(crate) fn for_reply(&self, address: Ipv4Addr) -> ReplyInputs<'m> {
+        let ExpressionInputs { message, giaddr, subnet, .. } = *self;
+        ReplyInputs { message, option_82: self.relay.raw, giaddr, subnet, address }
     }
 
     /// Returns the value of a field as octets. `number` is the buffer for values that have no
     /// octets in the message.
-    fn value<'v>(&'v self, field: Field, number: &'v mut [u8; 4]) -> Option<&'v [u8]> {
+    fn value<'v>(&self, field: Field, number: &'v mut FieldBuffer) -> Option<&'v [u8]>
+    where
+        'm: 'v,
+    {
         let header = &self.message.header;
         match field {
             Field::HardwareAddress => Some(header.chaddr()),
@@ -156,11 +164,14 @@ impl<'m> ExpressionInputs<'m> {
                 Some(word(number, address.octets()))
             }
             Field::Network => Some(self.subnet?.network.as_deref()?.as_bytes()),
-            Field::Option6(_) | Field::Relay6(_) | Field::LinkAddress => None,
+            Field::FqdnHostName => first_label(self.message.client_fqdn()?),
+            Field::Option6(_) | Field::Relay6(_) | Field::LinkAddress | Field::LeasedAddress => {
+                None
+            }
         }
     }
 
-    fn relay_sub_option(&self, code: SubOptionCode) -> Option<&[u8]> {
+    fn relay_sub_option(&self, code: SubOptionCode) -> Option<&'m [u8]> {
         match code {
             SubOptionCode::CIRCUIT_ID => self.relay.circuit_id,
             SubOptionCode::REMOTE_ID => self.relay.remote_id,
@@ -171,10 +182,50 @@ impl<'m> ExpressionInputs<'m> {
     }
 
     /// Returns the first block for an enterprise number.
-    fn block(&self, code: u8, number: u32) -> Option<&[u8]> {
+    fn block(&self, code: u8, number: u32) -> Option<&'m [u8]> {
         let value = self.message.option(OptionCode(code))?;
         let mut blocks = VendorBlocks::decode(value).ok()?;
         blocks.find(|(found, _)| *found == number).map(|(_, data)| data)
+    }
+}
+
+impl Fields for ExpressionInputs<'_> {
+    fn get<'s>(&'s self, field: Field, buffer: &'s mut FieldBuffer) -> Option<&'s [u8]> {
+        self.value(field, buffer).map(|value| without_nul(field, value).unwrap_or(value))
+    }
+
+    fn note_too_long(&self) {
+        Discarded::TooLong.count();
+    }
+}
+
+/// The inputs of computed options, boot fields and names. Every reply plan has a copy, so it is
+/// smaller than [`ExpressionInputs`], and option 82 is parsed again when a value needs it.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ReplyInputs<'m> {
+    message: &'m Message<'m>,
+    option_82: &'m [u8],
+    giaddr: Ipv4Addr,
+    subnet: Option<&'m Subnet>,
+    address: Ipv4Addr,
+}
+
+impl Fields for ReplyInputs<'_> {
+    fn get<'s>(&'s self, field: Field, buffer: &'s mut FieldBuffer) -> Option<&'s [u8]> {
+        let ReplyInputs { message, option_82, giaddr, subnet, address } = *self;
+        let relay = match field {
+            Field::LeasedAddress => {
+                return (!address.is_unspecified()).then(|| word(buffer, address.octets()));
+            }
+            Field::RelaySubOption(_) | Field::Option(OPTION_82) => RelayOptions::stored(option_82),
+            _ => RelayOptions::default(),
+        };
+        let inputs = ExpressionInputs { giaddr, subnet, ..ExpressionInputs::new(message, relay) };
+        inputs.value(field, buffer).map(|value| without_nul(field, value).unwrap_or(value))
+    }
+
+    fn note_too_long(&self) {
+        Discarded::TooLong.count();
     }
 }
 
@@ -186,16 +237,6 @@ fn without_nul(field: Field, value: &[u8]) -> Option<&[u8]> {
     let (Field::Option(code), [.., 0]) = (field, value) else { return None };
     let is_text = OptionCode(code).definition()?.format == Format::Text;
     is_text.then(|| server_wire::without_nul(value))
-}
-
-/// Returns the lowest subnet on the link of this one.
-fn lowest_of_link<'m, V: LedgerView>(
-    context: &DecisionContext<'m, V>,
-    subnet: &Subnet,
-) -> Option<&'m Subnet> {
-    let settings = context.settings();
-    let position = settings.subnet_position(subnet.at(subnet.prefix.address))?;
-    settings.subnets.get(*context.index.link(position).iter().min()?)
 }
 
 /// Returns the value of a sub-option. `None` if it is missing, or if the option ends within it.
@@ -210,19 +251,19 @@ fn sub_option(mut value: &[u8], code: u8) -> Option<&[u8]> {
     None
 }
 
-fn octet(number: &mut [u8; 4], value: u8) -> &[u8] {
+fn octet(number: &mut FieldBuffer, value: u8) -> &[u8] {
     number[0] = value;
     &number[..1]
 }
 
-fn pair(number: &mut [u8; 4], value: u16) -> &[u8] {
+fn pair(number: &mut FieldBuffer, value: u16) -> &[u8] {
     number[..2].copy_from_slice(&value.to_be_bytes());
     &number[..2]
 }
 
-fn word(number: &mut [u8; 4], value: [u8; 4]) -> &[u8] {
-    *number = value;
-    number
+fn word(number: &mut FieldBuffer, value: [u8; 4]) -> &[u8] {
+    number[..4].copy_from_slice(&value);
+    &number[..4]
 }
 
 /// True if the expression is true for a message without its link and classes. This is for tools.

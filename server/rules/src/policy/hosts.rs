@@ -1,6 +1,7 @@
 //! Finds the host of a client.
 
 use crate::network_index::NetworkIndex;
+use crate::policy::keys::{BuiltInKeys, KeyValues};
 use crate::v4::parsed_message::RelayOptions;
 use replication_ledger::{
     Binding, ClientKey, HardwareAddress, Host, HostKey, HostTable, NamedKeyRef, Settings,
@@ -13,7 +14,7 @@ pub(crate) fn host_keys<'a>(
     client: &'a ClientKey,
     hardware: &'a HardwareAddress,
     relay: &RelayOptions<'a>,
-) -> [Option<HostKey<'a>>; 7] {
+) -> BuiltInKeys<'a> {
     [
         HostKey::of_client(client),
         Some(HostKey::Hardware(hardware)),
@@ -30,7 +31,7 @@ pub(crate) fn host_keys6<'a>(
     duid: Option<&'a [u8]>,
     hardware: &'a HardwareAddress,
     [interface_id, remote_id, subscriber_id, relay_id]: [Option<&'a [u8]>; 4],
-) -> [Option<HostKey<'a>>; 7] {
+) -> BuiltInKeys<'a> {
     [
         duid.map(HostKey::Duid),
         (!hardware.octets().is_empty()).then_some(HostKey::Hardware(hardware)),
@@ -43,13 +44,14 @@ pub(crate) fn host_keys6<'a>(
 }
 
 /// Returns the host that the client of a lease is at its next renewal. `index` is that of
-/// `settings`.
+/// `settings`. Named keys count only if the lease stores all fields that they use.
 pub fn host_of_lease<'h>(
     binding: &Binding,
     hosts: &'h HostTable,
-    settings: &Settings,
+    settings: &'h Settings,
     index: &NetworkIndex,
 ) -> Option<&'h Host> {
+    let mut named = KeyValues::new(settings, |key| key.value_of_lease(binding.stored_fields()));
     if let Some(lease) = binding.ipv6() {
         let codes = [
             SubOptionCode::CIRCUIT_ID,
@@ -64,11 +66,11 @@ pub fn host_of_lease<'h>(
         );
         let subnet = settings.ipv6.subnet_position(lease.vpn(), lease.link());
         let link = subnet.map_or(&[][..], |subnet| index.v6.host_scopes(subnet));
-        return hosts.find(lease.vpn(), &keys, link.iter().copied());
+        return named.find_host(hosts, lease.vpn(), &keys, link.iter().copied());
     }
     let relay = RelayOptions::stored(binding.details.relay_agent_information());
     let link = settings.subnet_position(binding.address).map_or(&[][..], |place| index.link(place));
     let prefixes = link.iter().filter_map(|place| Some(settings.subnets.get(*place)?.prefix));
     let keys = host_keys(&binding.client, &binding.hardware, &relay);
-    hosts.find(binding.address.vpn, &keys, prefixes)
+    named.find_host(hosts, binding.address.vpn, &keys, prefixes)
 }

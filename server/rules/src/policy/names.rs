@@ -2,8 +2,8 @@
 //! server updates.
 //!
 //! The operator, the client and the subnet may each set a name. The first of these counts: that of
-//! the reservation, that of option 81, that of option 12, one made from the address. Each label is
-//! reduced to the characters of host names (RFC 1123 section 2.1) in lower case, and the suffix of
+//! the reservation, that of option 81, that of option 12, one made from the address. A computed name
+//! replaces both options. Each label is reduced to the characters of host names (RFC 1123 section 2.1) in lower case, and the suffix of
 //! the subnet is added: `Ann's phone` becomes `anns-phone`.
 //!
 //! The client also says who updates DNS, and the reply must report exactly what this server will
@@ -20,7 +20,8 @@
 use crate::policy::given_names::GivenNames;
 use crate::policy::parameters::Parameters;
 use replication_ledger::{
-    DnsNames, HardwareAddress, NameRules, RequestedNames, Settings, Subnet, Subnet6, VpnNumber,
+    DnsNames, HardwareAddress, NameRules, RequestedNames, Settings, Subnet, Subnet6, ValueBuffer,
+    VpnNumber,
 };
 use server_wire::{ClientFqdn, FLAG_E, FLAG_N, FLAG_S, Message};
 use std::net::{IpAddr, Ipv4Addr};
@@ -85,6 +86,8 @@ pub(crate) struct Naming<'a> {
     pub(crate) address: IpAddr,
     /// The name of the client's host or reservation.
     pub(crate) given: Option<&'a str>,
+    /// The result of [`NameRules::computed`].
+    pub(crate) computed: Option<ValueBuffer>,
     /// Option 81, or option 39 in its form, unless the settings ignore it.
     pub(crate) fqdn: Option<ClientFqdn<'a>>,
     /// Option 12.
@@ -128,6 +131,8 @@ impl<'a> Naming<'a> {
             domain: Domain::of(parameters.subnet),
             address: address.into(),
             given: parameters.host_name(),
+            computed: (parameters.subnet.clients.names.computed.as_ref())
+                .and_then(|value| value.evaluate(parameters.inputs.as_ref()?)),
             fqdn: message.client_fqdn().filter(|_| parameters.subnet.clients.fqdn),
             host_name: message.host_name(),
             given_names: parameters.given_names,
@@ -159,7 +164,11 @@ impl<'a> Naming<'a> {
     /// See [`requested_names`].
     pub(crate) fn requested(&self, lease_seconds: u32, is_again: bool) -> RequestedNames {
         let rules = self.domain.rules;
-        let has_name = self.given.is_some() || self.fqdn.is_some() || self.host_name.is_some();
+        let has_name = self.given.is_some()
+            || match rules.computed {
+                Some(_) => self.computed.is_some(),
+                None => self.fqdn.is_some() || self.host_name.is_some(),
+            };
         if !has_name && rules.generated_prefix.is_empty() {
             return RequestedNames::Unsaid;
         }
@@ -179,6 +188,12 @@ impl<'a> Naming<'a> {
         }
         let (mut name, is_whole) = match self.given {
             Some(_) => (WireName::empty(domain), false),
+            None if domain.rules.computed.is_some() => {
+                // As a single label, client data cannot choose a zone or a subdomain.
+                let mut name = WireName::empty(domain);
+                name.label(self.computed.as_deref().unwrap_or_default())?;
+                (name, false)
+            }
             None => self.own_name(is_forward)?,
         };
         if name.len > 0 && !name.is_reserved() {

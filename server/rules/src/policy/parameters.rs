@@ -1,16 +1,18 @@
 //! Finds the value of an option, a boot field or a lease time for one client. The nearest level
 //! that has a value counts.
 
-use crate::policy::classes::ClassSet;
+use crate::policy::classes::{ClassSet, ReplyInputs};
+use crate::policy::computed;
 use crate::policy::given_names::GivenNames;
 use crate::policy::vendor_options::{self, VendorValue};
 use crate::v4::reply::options::is_servers_own;
 use crate::v4::request::Request;
 use replication_ledger::{
-    Boot, Class, Conditional, Host, LeaseTimeOverrides, LeaseTimes, OptionValue, PoolRules,
-    Reservation, Reserved, Sending, Settings, Subnet, VendorClass,
+    Boot, Class, ComputedPart, Conditional, Host, LeaseTimeOverrides, LeaseTimes, OptionValue,
+    PoolRules, Reservation, Reserved, Sending, Settings, Shape, Subnet, VendorClass,
 };
 use server_wire::{Message, MessageWriter, OptionCode, VendorOption, without_nul};
+use std::borrow::Cow;
 use std::net::Ipv4Addr;
 
 /// The levels of the configuration for one client, nearest first: its reservation, its host, its
@@ -29,6 +31,16 @@ pub(crate) struct Parameters<'a> {
     pool_conditionals: Fulfilled,
     subnet_conditionals: Fulfilled,
     pub(crate) given_names: Option<GivenNames<'a>>,
+    /// The inputs of computed values. A leasequery has no client message, and so omits them.
+    pub(crate) inputs: Option<ReplyInputs<'a>>,
+}
+
+/// An option at the nearest level that has it.
+#[derive(Clone, Copy)]
+struct Nearest<'a> {
+    data: &'a [u8],
+    computed: &'a [ComputedPart],
+    sending: Sending,
 }
 
 /// The conditional settings whose conditions a client fulfils, by their positions in a list.
@@ -80,6 +92,7 @@ impl<'a> Parameters<'a> {
             pool_conditionals: Fulfilled::default(),
             subnet_conditionals: Fulfilled::default(),
             given_names: None,
+            inputs: None,
         }
     }
 
@@ -120,24 +133,33 @@ impl<'a> Parameters<'a> {
             pool_conditionals: of_pool.unwrap_or_default(),
             subnet_conditionals: Fulfilled::by(request, &subnet.conditionals),
             given_names: request.given_names,
+            inputs: Some(request.inputs.for_reply(address)),
             ..parameters
         }
     }
 
     /// Returns the configured value of an option. `None` if the client must not get the option.
-    pub(crate) fn configured(&self, code: OptionCode) -> Option<&'a [u8]> {
-        match self.nearest(code)? {
-            (_, Sending::Never) => None,
-            (value, _) => Some(value),
+    pub(crate) fn configured(&self, code: OptionCode) -> Option<Cow<'a, [u8]>> {
+        self.resolve(code, self.nearest(code)?)
+    }
+
+    fn resolve(&self, code: OptionCode, option: Nearest<'a>) -> Option<Cow<'a, [u8]>> {
+        match option {
+            Nearest { sending: Sending::Never, .. } => None,
+            Nearest { computed: [], data, .. } => Some(data.into()),
+            Nearest { computed: parts, data, .. } => {
+                let vendor = (code == OptionCode::VI_VENDOR_SPECIFIC).then_some(VendorOption::V4);
+                computed::option(data, parts, vendor, self.inputs.as_ref()?).map(Cow::Owned)
+            }
         }
     }
 
     /// Returns the value at the nearest level that has the option.
     // [H-37] The order is: this client, its classes, its pool, its subnet, the whole cluster.
-    fn nearest(&self, code: OptionCode) -> Option<(&'a [u8], Sending)> {
+    fn nearest(&self, code: OptionCode) -> Option<Nearest<'a>> {
         let host_name = || {
             let name = self.host_name().filter(|_| code == OptionCode::HOST_NAME)?;
-            Some((name.as_bytes(), Sending::Usual))
+            Some(Nearest { data: name.as_bytes(), computed: &[], sending: Sending::Usual })
         };
         found_in(self.own_options(), code)
             .or_else(|| found_in(&self.host?.options, code))
@@ -175,8 +197,11 @@ impl<'a> Parameters<'a> {
             return;
         }
         match self.nearest(code) {
-            Some((_, Sending::Never)) => {}
-            Some((value, _)) => _ = writer.option(code, value),
+            Some(option) => {
+                if let Some(value) = self.resolve(code, option) {
+                    let _ = writer.option(code, &value);
+                }
+            }
             None if code == OptionCode::SUBNET_MASK => {
                 let _ = writer.option_address(code, self.subnet.prefix.mask());
             }
@@ -189,9 +214,10 @@ impl<'a> Parameters<'a> {
         let values = all.filter(|it| it.code == OptionCode::VI_VENDOR_SPECIFIC.0).map(|option| {
             let host = self.host.filter(|it| it.options.iter().any(|it| std::ptr::eq(it, option)));
             let host_source = host.map(|host| &*host.options_source);
-            VendorValue { data: &option.data, merges: option.merges, host_source }
+            let OptionValue { data, computed, merges, .. } = option;
+            VendorValue { data, computed, merges: *merges, host_source }
         });
-        vendor_options::merged(VendorOption::V4, values)
+        vendor_options::merged(VendorOption::V4, values, self.inputs.as_ref())
     }
 
     /// Returns the options of all levels except that of the whole cluster, nearest first. A code
@@ -224,19 +250,43 @@ impl<'a> Parameters<'a> {
 
     /// Returns siaddr. 0.0.0.0 if there is none.
     pub(crate) fn next_server(&self) -> Ipv4Addr {
-        self.boot(Boot::NEXT_SERVER).next_server
+        let boot = self.boot(Boot::NEXT_SERVER);
+        let Some(value) = boot.computed(Boot::NEXT_SERVER) else { return boot.next_server };
+        let result =
+            self.inputs.and_then(|inputs| computed::checked(value, Shape::Fixed(4), 4, &inputs));
+        let octets = result.and_then(|result| result.first_chunk::<4>().copied());
+        octets.map_or(Ipv4Addr::UNSPECIFIED, Ipv4Addr::from)
     }
 
     /// Returns sname. Empty if there is none.
-    pub(crate) fn server_name(&self) -> &'a str {
-        &self.boot(Boot::SERVER_NAME).server_name
+    pub(crate) fn server_name(&self) -> Cow<'a, [u8]> {
+        let name =
+            self.boot_text(Boot::SERVER_NAME, Boot::SERVER_NAME_LEN_MAX, |boot| &boot.server_name);
+        name.unwrap_or_default()
     }
 
     /// Returns file. Empty if there is none.
-    pub(crate) fn file(&self) -> &'a str {
+    pub(crate) fn file(&self) -> Cow<'a, [u8]> {
+        let text = |field, constant| self.boot_text(field, Boot::FILE_LEN_MAX, constant);
         // A script of any level comes first: with a nearer file, iPXE would load itself for ever.
-        let script = if self.is_ipxe { &self.boot(Boot::SCRIPT).script[..] } else { "" };
-        if script.is_empty() { &self.boot(Boot::FILE).file } else { script }
+        let script = if self.is_ipxe { text(Boot::SCRIPT, |boot| &boot.script) } else { None };
+        script.or_else(|| text(Boot::FILE, |boot| &boot.file)).unwrap_or_default()
+    }
+
+    /// Returns a boot field, or `None` if it is not set. A value without a valid result is empty.
+    fn boot_text(
+        &self,
+        field: u8,
+        len_max: usize,
+        constant: fn(&Boot) -> &str,
+    ) -> Option<Cow<'a, [u8]>> {
+        let boot = self.boot(field);
+        let Some(value) = boot.computed(field) else {
+            return Some(constant(boot).as_bytes()).filter(|text| !text.is_empty()).map(Cow::from);
+        };
+        let result =
+            self.inputs.and_then(|inputs| computed::checked(value, Shape::Text, len_max, &inputs));
+        Some(result.map(|result| result.to_vec()).unwrap_or_default().into())
     }
 
     /// Returns the boot settings of the nearest level that decides about this field.
@@ -277,7 +327,7 @@ fn is_ipxe(message: &Message<'_>) -> bool {
     matches!(message.option(OptionCode::USER_CLASS), Some(b"iPXE" | b"\x04iPXE"))
 }
 
-fn found_in(options: &[OptionValue], code: OptionCode) -> Option<(&[u8], Sending)> {
+fn found_in(options: &[OptionValue], code: OptionCode) -> Option<Nearest<'_>> {
     let option = options.iter().find(|option| option.code == code.0)?;
-    Some((&option.data[..], option.sending))
+    Some(Nearest { data: &option.data, computed: &option.computed, sending: option.sending })
 }

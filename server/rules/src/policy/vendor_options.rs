@@ -1,10 +1,14 @@
 //! Merges the vendor sub-options of options 17 and 125 across the levels of the configuration.
 
+use crate::policy::computed;
+use replication_ledger::{ComputedPart, Fields};
 use server_wire::VendorOption;
+use std::borrow::Cow;
 
 /// The value of a vendor option at one level.
 pub(crate) struct VendorValue<'a> {
     pub(crate) data: &'a [u8],
+    pub(crate) computed: &'a [ComputedPart],
     /// See [`replication_ledger::OptionValue::merges`].
     pub(crate) merges: bool,
     /// The `options_source` of the host, if this is a host's value.
@@ -23,14 +27,22 @@ impl VendorValue<'_> {
 }
 
 /// Merges a client's values, the most specific one first. A raw value or `send = "never"` ends the
-/// inheritance. `None` if the first value is to be sent unchanged.
+/// inheritance. `None` if there is nothing to merge with the first value. Without `fields`, computed
+/// sub-options are omitted.
 // [H-37] [V-43] The client gets one value for each enterprise and sub-option.
 pub(crate) fn merged<'a>(
     option: VendorOption,
     values: impl Iterator<Item = VendorValue<'a>>,
+    fields: Option<&impl Fields>,
 ) -> Option<Vec<u8>> {
-    let mut tables = values.take_while(VendorValue::is_table).map(|value| value.data);
-    option.merge([tables.next()?, tables.next()?].into_iter().chain(tables))
+    let mut tables = values.take_while(VendorValue::is_table);
+    let tables = [tables.next()?, tables.next()?].into_iter().chain(tables);
+    let resolve = |table: VendorValue<'a>| match fields.filter(|_| !table.computed.is_empty()) {
+        Some(fields) => computed::vendor_table(table.data, table.computed, option, fields).into(),
+        None => table.data.into(),
+    };
+    let tables: Vec<Cow<'a, [u8]>> = tables.map(resolve).collect();
+    option.merge(tables.iter().map(|table| &**table))
 }
 
 #[cfg(test)]

@@ -6,7 +6,8 @@ use crate::v4::parsed_message::{ParsedMessage, RelayOptions};
 use crate::v4::request::Request;
 use crate::v4::subnet_selection;
 use replication_ledger::{
-    BindingState, ClientKey, LedgerView, NamedKeyRef, Reservation, ReservationKey, bucket_of,
+    BindingState, ClientKey, HostKey, LedgerView, NamedKeyRef, Reservation, ReservationKey,
+    bucket_of,
 };
 use server_wire::Message;
 
@@ -75,7 +76,9 @@ pub(crate) fn is_meant(
         ReservationKey::SubscriberId(reserved) => relay.subscriber_id == Some(&reserved[..]),
         ReservationKey::RelayId(reserved) => relay.relay_id == Some(&reserved[..]),
         ReservationKey::Named(reserved) => {
-            NamedKeyRef::switch_port(relay.remote_id, relay.circuit_id) == Some(reserved.borrowed())
+            let reserved = reserved.borrowed();
+            NamedKeyRef::switch_port(relay.remote_id, relay.circuit_id) == Some(reserved)
+                || request.keys.host_keys().any(|key| key == HostKey::Named(reserved))
         }
         ReservationKey::Duid(_) => false,
         ReservationKey::Matching(_) => matches(reservation, request),

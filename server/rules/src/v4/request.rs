@@ -3,6 +3,7 @@
 use crate::context::Arrival;
 use crate::policy::classes::ExpressionInputs;
 use crate::policy::given_names::GivenNames;
+use crate::policy::keys::KeyValues;
 use crate::v4::parsed_message::RelayOptions;
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{
@@ -25,6 +26,8 @@ pub(crate) struct Request<'m> {
     pub(crate) preferred_server: Option<MemberId>,
     /// The host of this client. It is known after its link.
     pub(crate) host: Option<&'m Host>,
+    /// Its values of the named keys. They are known after its link.
+    pub(crate) keys: KeyValues<'m>,
     /// True if an address on the client's link is reserved for it.
     pub(crate) has_reservation: bool,
     /// The names of all hosts. They are known after the link.

@@ -4,6 +4,7 @@ use crate::context::{Arrival, DecisionContext};
 use crate::policy::classes::ExpressionInputs;
 use crate::policy::given_names::GivenNames;
 use crate::policy::hosts::host_keys;
+use crate::policy::keys::KeyValues;
 use crate::v4::parsed_message::{ParsedMessage, RelayOptions};
 use crate::v4::request::Request;
 use crate::v4::{identity, subnet_selection};
@@ -30,6 +31,7 @@ impl<'m> Request<'m> {
             vpn,
             preferred_server: None,
             host: None,
+            keys: KeyValues::default(),
             has_reservation: false,
             given_names: None,
             inputs,
@@ -49,11 +51,16 @@ impl<'m> Request<'m> {
         let settings = context.settings();
         let place = subnet.and_then(|subnet| settings.subnet_position(subnet.first_address()));
         let link = place.map_or(&[][..], |place| context.index.link(place));
+        self.inputs.subnet = link.iter().min().and_then(|lowest| settings.subnets.get(*lowest));
+        let inputs = &self.inputs;
+        self.keys = KeyValues::new(settings, |key| {
+            key.family.has_ipv4().then(|| key.value_for(inputs, |when| inputs.satisfies(when)))?
+        });
         let keys = host_keys(&self.client, &self.hardware, relay);
         let subnets = link.iter().filter_map(|place| settings.subnets.get(*place));
         let prefixes = subnets.map(|subnet| subnet.prefix);
         let vpn = subnet.map_or(VpnNumber::GLOBAL, |subnet| subnet.vpn.number());
-        self.host = context.view.hosts().find(vpn, &keys, prefixes);
+        self.host = self.keys.find_host(context.view.hosts(), vpn, &keys, prefixes);
         self.given_names = Some(GivenNames { hosts: context.view.hosts(), index: context.index });
         let is_reserved = context.index.reservations(settings, link, self, relay).next().is_some();
         let has_address = |host: &Host| {
@@ -65,7 +72,7 @@ impl<'m> Request<'m> {
         };
         self.has_reservation = is_reserved || self.host.is_some_and(has_address);
         self.inputs.is_known = self.has_reservation || self.host.is_some();
-        self.inputs.locate(context, subnet, self.host);
+        self.inputs.locate(context, subnet, self.host, &self.keys);
         match self.inputs.classes.of(settings).any(|class| class.is_ignored) {
             true => Err(DropReason::IgnoredClass),
             false => Ok(()),

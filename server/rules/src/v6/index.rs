@@ -89,14 +89,14 @@ impl Index6 {
     }
 
     /// Returns the reservations of these subnets that have one of the keys, in the order of the keys.
-    pub(super) fn reservations<'s>(
+    pub(super) fn reservations<'s, 'k>(
         &self,
         settings: &'s Settings6,
         link: &[SubnetPosition],
-        keys: &[Option<HostKey<'_>>],
+        keys: impl Iterator<Item = HostKey<'k>>,
     ) -> Vec<&'s Reservation6> {
         let mut found = Vec::new();
-        for key in keys.iter().flatten().take_while(|_| !self.reservations.is_empty()) {
+        for key in keys.take_while(|_| !self.reservations.is_empty()) {
             let hash = key.hash();
             let places = link.iter().flat_map(|subnet| {
                 self.reservations.range((*subnet, hash, 0)..=(*subnet, hash, usize::MAX))
@@ -104,7 +104,7 @@ impl Index6 {
             let alike = places.filter_map(|(subnet, _, place)| {
                 settings.subnets.get(*subnet)?.reservations.get(*place)
             });
-            found.extend(alike.filter(|it| HostKey::of(&it.key) == Some(*key)));
+            found.extend(alike.filter(|it| HostKey::of(&it.key) == Some(key)));
         }
         found
     }

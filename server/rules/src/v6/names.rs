@@ -1,6 +1,7 @@
 //! The Client FQDN option (RFC 4704). The policy is that of IPv4, in [`crate::policy::names`].
 //! Delegated prefixes have no names.
 
+use super::classes::Inputs;
 use super::reply::{Grant, ReplyPlan};
 use super::request::Request;
 use crate::policy::names::{Domain, Naming};
@@ -15,6 +16,8 @@ fn naming<'a>(request: &'a Request<'_>, grant: &'a Grant<'_>) -> Option<Naming<'
         domain: Domain::of6(subnet),
         address: lease.address.into(),
         given: reserved.or_else(|| request.host?.host_name.as_deref()),
+        computed: (subnet.clients.names.computed.as_ref())
+            .and_then(|value| value.evaluate(&Inputs::for_reply(request, Some(lease.address)))),
         fqdn: request.message.client_fqdn().filter(|_| subnet.clients.fqdn).map(ClientFqdn::to_v4),
         host_name: None,
         given_names: Some(request.given_names),

@@ -3,10 +3,12 @@
 //! come before its others.
 
 use super::allocation::Choice;
+use super::classes::Inputs;
 use super::http_boot::missing_vendor_class;
 use super::request::Request;
 use crate::allocation::contested::uncontested;
 use crate::context::DecisionContext;
+use crate::policy::computed;
 use crate::policy::vendor_options::{self, VendorValue};
 use replication_ledger::{
     ClientKey, Conditional6, LedgerView, LifetimeOverrides, Lifetimes, OptionValue6, Sending,
@@ -64,6 +66,8 @@ pub(super) fn options<'c, 'm: 'c>(
     let (link, requested) = (request.link, request.message.requested());
     let subnet =
         leases.clone().min_by_key(|it| !it.prefix.is_address()).map_or(link.named, |it| it.subnet);
+    let address = leases.clone().map(|lease| lease.prefix).find(|prefix| prefix.is_address());
+    let inputs = Inputs::for_reply(request, address.map(|prefix| prefix.address));
     let of_some = |level| fulfilled(request, level).map(|when| &when.options[..]);
     let pools = leases.filter_map(|choice| Some(choice.pool?.rules));
     let levels = (request.reservations.iter().map(|&it| &it.options[..]))
@@ -87,19 +91,39 @@ pub(super) fn options<'c, 'm: 'c>(
             }
         }
     }
-    let vendor_class = missing_vendor_class(request.message, found.iter().map(|it| &**it));
-    found.extend(vendor_class.map(Cow::Borrowed));
-    found.retain(|option| match option.sending {
+    let is_sent = |option: &OptionValue6| match option.sending {
         Sending::Usual => requested.clone().any(|code| code.0 == option.code),
         Sending::Always => true,
         Sending::Never => false,
-    });
-    for option in found.iter_mut().filter(|it| is_vendor_option(it)) {
-        if let Some(data) = merged_vendor_option(request, option, &merging_levels) {
+    };
+    for option in &mut found {
+        let vendor = is_vendor_option(option).then_some(VendorOption::V6);
+        if vendor.is_none() && option.computed.is_empty() || !is_sent(option) {
+            continue;
+        }
+        let merged =
+            vendor.and_then(|_| merged_vendor_option(request, option, &merging_levels, &inputs));
+        if let Some(data) = merged {
             option.to_mut().data = data.into();
+        } else if !option.computed.is_empty() {
+            *option = Cow::Owned(with_results(option, vendor, &inputs));
         }
     }
+    let vendor_class = missing_vendor_class(request.message, found.iter().map(|it| &**it));
+    found.extend(vendor_class.map(Cow::Borrowed));
+    found.retain(|option| is_sent(option));
     found
+}
+
+/// Returns the option with its computed parts. Without a result, it is not sent.
+fn with_results(
+    option: &OptionValue6,
+    vendor: Option<VendorOption>,
+    inputs: &Inputs<'_, '_>,
+) -> OptionValue6 {
+    let data = computed::option(&option.data, &option.computed, vendor, inputs);
+    let sending = if data.is_some() { option.sending } else { Sending::Never };
+    OptionValue6 { sending, ..OptionValue6::new(option.code, data.unwrap_or_default()) }
 }
 
 fn is_vendor_option(option: &OptionValue6) -> bool {
@@ -111,6 +135,7 @@ fn merged_vendor_option(
     request: &Request<'_>,
     nearest: &OptionValue6,
     levels: &[&[OptionValue6]],
+    inputs: &Inputs<'_, '_>,
 ) -> Option<Vec<u8>> {
     let host = request.host.and_then(|host| host.ipv6.as_ref());
     let values = levels.iter().flat_map(|&level| {
@@ -120,9 +145,14 @@ fn merged_vendor_option(
         // A shared network's `send = "never"` is sorted before the values of its subnet.
         let never = level.iter().filter(|it| is_vendor_option(it) && it.sending == Sending::Never);
         let options = of_enterprise.chain(never);
-        options.map(move |it| VendorValue { data: &it.data, merges: it.merges, host_source })
+        options.map(move |OptionValue6 { data, computed, merges, .. }| VendorValue {
+            data,
+            computed,
+            merges: *merges,
+            host_source,
+        })
     });
-    vendor_options::merged(VendorOption::V6, values)
+    vendor_options::merged(VendorOption::V6, values, Some(inputs))
 }
 
 // [V-43] Vendor-specific Information is replaced for each enterprise number. Every other

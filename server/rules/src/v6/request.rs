@@ -1,5 +1,6 @@
 //! One message of a client, resolved: its link first, then its host, reservations and classes.
 
+use super::classes::{self, Inputs};
 use super::link::Link;
 use super::parsed_message::ParsedMessage;
 use super::redundant_routers;
@@ -7,6 +8,7 @@ use crate::context::DecisionContext;
 use crate::policy::classes::ClassSet;
 use crate::policy::given_names::GivenNames;
 use crate::policy::hosts::host_keys6;
+use crate::policy::keys::{BuiltInKeys, KeyValues};
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{
     HardwareAddress, Host, HostKey, IdentifyBy, Identity6, LedgerView, Line, Octets, Prefix6,
@@ -33,6 +35,7 @@ pub(super) struct Request<'m> {
     pub(super) given_names: GivenNames<'m>,
     /// This and the following fields are known after [`Request::recognize`].
     pub(super) host: Option<&'m Host>,
+    pub(super) keys: KeyValues<'m>,
     pub(super) reservations: Vec<&'m Reservation6>,
     pub(super) classes: ClassSet,
 }
@@ -68,6 +71,7 @@ impl<'m> Request<'m> {
             first_router: redundant_routers::first_router(parsed, link, context),
             given_names: GivenNames { hosts: context.view.hosts(), index: context.index },
             host: None,
+            keys: KeyValues::default(),
             reservations: Vec::new(),
             classes: ClassSet::default(),
         })
@@ -81,20 +85,25 @@ impl<'m> Request<'m> {
         &mut self,
         context: &DecisionContext<'m, V>,
     ) -> Result<(), DropReason> {
+        let mut named = KeyValues::new(self.settings, |key| {
+            let satisfies = |when: &_| classes::holds(when, self, ClassSet::default());
+            key.family.has_ipv6().then(|| key.value_for(&Inputs::new(self), satisfies))?
+        });
         let (index, link, keys) = (&context.index.v6, self.link, self.host_keys());
         let host_scopes = link.positions.first().map_or(&[][..], |it| index.host_scopes(*it));
         (self.host, self.reservations) = (
-            context.view.hosts().find(link.vpn, &keys, host_scopes.iter().copied()),
-            index.reservations(link.settings, link.positions, &keys),
+            named.find_host(context.view.hosts(), link.vpn, &keys, host_scopes.iter().copied()),
+            index.reservations(link.settings, link.positions, named.with(&keys)),
         );
-        self.classes = super::classes::of(self);
+        self.keys = named;
+        self.classes = classes::of(self);
         context.found6(link.subnets().next(), self.classes, context.findings.get().mac_source);
         let is_ignored = self.classes.of(self.settings).any(|class| class.is_ignored);
         if is_ignored { Err(DropReason::IgnoredClass) } else { Ok(()) }
     }
 
-    /// Returns the keys by which the operator may name the client, the most important one first.
-    fn host_keys(&self) -> [Option<HostKey<'_>>; 7] {
+    /// Returns the built-in keys by which the operator may name the client, the most important one first.
+    fn host_keys(&self) -> BuiltInKeys<'_> {
         let parsed = self.parsed;
         let line =
             [parsed.interface_id(), parsed.remote_id(), parsed.subscriber_id, parsed.relay_id()];
@@ -142,7 +151,8 @@ impl<'m> Request<'m> {
         let configured =
             self.reservations.iter().flat_map(|&it| it.leases().map(|lease| (lease, &it.key)));
         let of_host = self.host.filter(|host| host.ipv6.is_some()).and_then(|host| {
-            let mut sent = self.host_keys().into_iter().flatten();
+            let built_in = self.host_keys();
+            let mut sent = self.keys.with(&built_in);
             let key =
                 sent.find_map(|sent| host.keys.iter().find(|key| HostKey::of(key) == Some(sent)))?;
             Some(host.leases6().map(move |lease| (lease, key)))

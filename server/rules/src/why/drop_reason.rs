@@ -261,6 +261,11 @@ table! {
     ClassLimit => "class_limit": Deliberate,
         "The client's class has reached its lease limit (the class's `addresses` setting). Release \
          a lease in that class, or raise the limit.";
+    /// The clients of a class with the same value of a key have all leases that they may have.
+    KeyLimit => "key_limit": Deliberate,
+        "The subscriber has reached the lease limit of the client's class (the class's `limit` \
+         setting, which counts the leases that have the same value of a key). Release one of the \
+         subscriber's leases, or raise the limit.";
     /// The client or its circuit has declined the permitted number of addresses.
     DeclineLimit => "decline_limit": Deliberate,
         "Too many addresses have been declined by this client, or by the clients on its subscriber \

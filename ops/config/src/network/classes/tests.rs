@@ -99,7 +99,7 @@ fn bad_classes_and_pools_are_refused_with_their_place() {
             "n.toml:2: class[0].match: column 30: expected a field (such as chaddr, option.NAME or relay.NAME), `not`, `exists`, `known`, `member` or `(`; unexpected end of the expression",
             "n.toml:4: class[0].option: unknown key; did you mean `options`? valid keys: addresses, \
              addresses6, addresses_per_circuit_id, addresses_per_line, addresses_per_remote_id, \
-             boot, family, ignore, lease, lease6, match, name, options, options6, prefixes, \
+             boot, family, ignore, lease, lease6, limit, match, name, options, options6, prefixes, \
              prefixes_per_line",
         ],
     );

@@ -2,9 +2,10 @@
 
 use super::lifetimes::bounded;
 use crate::network::clients::{ClientKeys, addresses, addresses_up_to};
+use crate::network::definitions::Definitions;
 use crate::value;
 use ops_config_file::Section;
-use replication_ledger::{ClientRules6, IdentifyBy, MacSource};
+use replication_ledger::{ClassFamily, ClientRules6, IdentifyBy, MacSource};
 use server_rules::limits::{IAS_PER_TYPE_MAX, SAME_HARDWARE_MAX};
 
 const IDENTITIES: &[(&str, IdentifyBy)] = &[
@@ -36,7 +37,7 @@ pub(super) struct ClientKeys6 {
 
 impl ClientKeys6 {
     /// Reads a section inside this level.
-    pub(super) fn with(&self, mut section: Section<'_>) -> ClientKeys6 {
+    pub(super) fn with(&self, mut section: Section<'_>, definitions: &Definitions) -> ClientKeys6 {
         let mut own = self.own.clone();
         let mut set = |key, rule: &mut bool| {
             *rule = section.take(key).and_then(|item| item.boolean()).unwrap_or(*rule);
@@ -67,7 +68,8 @@ impl ClientKeys6 {
             own.preference = number as u8;
         }
         take_limits(&mut section, &mut own);
-        let shared = ClientKeys::take_shared(&mut section).within(&self.shared);
+        let shared = ClientKeys::take_shared(&mut section, definitions, ClassFamily::Ipv6)
+            .within(&self.shared);
         section.finish();
         ClientKeys6 { shared, own }
     }

@@ -15,7 +15,7 @@ pub(super) fn read(
     let names = Names { family: ClassFamily::Ipv6, ..names };
     read_list(list, names, outer, |condition, when| Conditional6 {
         condition,
-        options: options::read(when.section("options"), &names.definitions.ipv6),
+        options: options::read(when.section("options"), names.definitions),
         lifetimes: lifetimes::overrides(when.section("lease")),
     })
 }

@@ -6,6 +6,7 @@ use super::lifetimes::LifetimeKeys;
 use super::{conditionals, options};
 use crate::expression::Names;
 use crate::network::clients::ClientKeys;
+use crate::network::definitions::Definitions;
 use crate::value;
 use ops_config_file::{ConfigValue, Section};
 use replication_ledger::{ClientRules6, Conditional6, OptionValue6, Prefix6, Settings6, Subnet6};
@@ -25,6 +26,7 @@ impl Layer6 {
     /// Reads `[lease6]` and `[clients6]` of the file.
     pub(in crate::network) fn of_cluster(
         root: &mut Section<'_>,
+        definitions: &Definitions,
         settings: &mut Settings6,
     ) -> Layer6 {
         let mut clients = root.section("clients6");
@@ -37,6 +39,7 @@ impl Layer6 {
             root.section("lease6"),
             clients,
             Vec::new(),
+            definitions,
         )
     }
 
@@ -67,14 +70,19 @@ impl Layer6 {
         section: &mut Section<'_>,
         names: Names<'_>,
     ) -> Layer6 {
-        let options = options::read(section.section("options6"), &names.definitions.ipv6);
-        self.with(section.section("lease6"), section.section("clients6"), options)
-            .with_conditionals(section.take("when6"), names)
+        let options = options::read(section.section("options6"), names.definitions);
+        self.with(
+            section.section("lease6"),
+            section.section("clients6"),
+            options,
+            names.definitions,
+        )
+        .with_conditionals(section.take("when6"), names)
     }
 
     pub(super) fn of_subnet(&self, section: &mut Section<'_>, names: Names<'_>) -> Layer6 {
-        let options = options::read(section.section("options"), &names.definitions.ipv6);
-        self.with(section.section("lease"), section.section("clients"), options)
+        let options = options::read(section.section("options"), names.definitions);
+        self.with(section.section("lease"), section.section("clients"), options, names.definitions)
             .with_conditionals(section.take("when"), names)
     }
 
@@ -83,6 +91,7 @@ impl Layer6 {
         lease: Option<Section<'_>>,
         clients: Option<Section<'_>>,
         options: Vec<OptionValue6>,
+        definitions: &Definitions,
     ) -> Layer6 {
         let lifetimes = lease.map(|keys| self.lifetimes.with(keys));
         Layer6 {
@@ -92,7 +101,8 @@ impl Layer6 {
                 lifetimes.unwrap_or_default().own,
             ),
             lifetimes: lifetimes.unwrap_or(self.lifetimes),
-            clients: clients.map_or_else(|| self.clients.clone(), |keys| self.clients.with(keys)),
+            clients: clients
+                .map_or_else(|| self.clients.clone(), |keys| self.clients.with(keys, definitions)),
             options: options::within(options, &self.options),
             answers_unknown_links: self.answers_unknown_links,
         }

@@ -45,7 +45,7 @@ pub(super) fn read<'a>(
     let own = &mut settings.ipv6;
     own.server_duid = root.take("server_duid").and_then(|item| item.parse(value::duid));
     own.former_server_duids = values(&placed(root.take("former_server_duids"), value::duid));
-    own.options = options::read(root.section("options6"), &cluster.definitions.ipv6);
+    own.options = options::read(root.section("options6"), &cluster.definitions);
     own.unknown_link = cluster.ipv6.unknown_link(&cluster.clients);
     let prefix_pools = PrefixPools::read(root.take("prefix_pool"), cluster);
     let subnets = listed(root.take("subnet6"));
@@ -80,7 +80,7 @@ fn read_subnet<'a>(
     let pools = pools::without(&whole_pools, values(&excluded));
     let prefix_pools = prefix_pools.positions(section.take("prefix_pools"), &vpn);
     let reservations = listed(section.take("reservation"))
-        .filter_map(|item| Some((reservations::read(&item, &outer.definitions.ipv6)?, item)));
+        .filter_map(|item| Some((reservations::read(&item, outer.names())?, item)));
     let places = Places {
         subnet: item,
         pools: whole_pools.into_iter().map(|(pool, item)| (pool.range, item)).collect(),

@@ -1,11 +1,13 @@
 //! The DHCPv6 options in the configuration, by name or by code.
 
-use super::definitions::{self, Definitions6};
+use super::definitions;
 use crate::limits::OPTION6_LEN_MAX;
-use crate::network::options::{encode_with, sending};
+use crate::network::computed;
+use crate::network::definitions::Definitions;
+use crate::network::options::{encode_with, sending, value_or_compute};
 use crate::value;
 use ops_config_file::{ConfigValue, Section};
-use replication_ledger::{OptionValue6, Sending};
+use replication_ledger::{ClassFamily, ComputedPart, OptionValue6, Sending};
 use server_wire::v6::options::registry;
 use server_wire::v6::{Format, OptionCode};
 use std::collections::BTreeMap;
@@ -13,11 +15,15 @@ use std::collections::BTreeMap;
 /// The values of one key. Only option 17 has several: one for each enterprise.
 enum Values {
     Single(Vec<u8>),
-    Enterprises(Vec<Vec<u8>>),
+    Computed(ComputedPart),
+    Enterprises(Vec<Encoded>),
 }
 
+/// The constant octets of an option, and its computed parts.
+type Encoded = (Vec<u8>, Vec<ComputedPart>);
+
 /// Reads a table of options. Wrong ones are reported and left out. The result is sorted by code.
-pub(crate) fn read(section: Option<Section<'_>>, known: &Definitions6) -> Vec<OptionValue6> {
+pub(crate) fn read(section: Option<Section<'_>>, known: &Definitions) -> Vec<OptionValue6> {
     let mut options = Vec::new();
     let mut places = BTreeMap::new();
     for (name, item) in section.iter().flat_map(Section::entries) {
@@ -27,17 +33,23 @@ pub(crate) fn read(section: Option<Section<'_>>, known: &Definitions6) -> Vec<Op
         };
         let Some((code, values, sending)) = read else { continue };
         let (values, merges) = match values {
-            Values::Single(data) => (vec![data], false),
-            Values::Enterprises(tables) => (tables, known.merges_vendor_options),
+            Values::Single(data) => (vec![(data, Vec::new())], false),
+            Values::Computed(part) => (vec![(Vec::new(), vec![part])], false),
+            Values::Enterprises(tables) => (tables, known.ipv6.merges_vendor_options),
         };
-        for data in values {
+        for (data, parts) in values {
             if data.len() > OPTION6_LEN_MAX {
                 item.fail(format!(
                     "the value is {} octets long; the limit is {OPTION6_LEN_MAX}",
                     data.len()
                 ));
             }
-            let option = OptionValue6 { sending, merges, ..OptionValue6::new(code.0, data) };
+            let option = OptionValue6 {
+                sending,
+                merges,
+                computed: parts.into(),
+                ..OptionValue6::new(code.0, data)
+            };
             // [V-43] Each enterprise has at most one option 17.
             if let Some(first) = places.insert(identity(&option), item.path.clone()) {
                 item.fail(format!("option {} is already set by {first}", code.0));
@@ -78,7 +90,7 @@ fn identity(option: &OptionValue6) -> (u16, Option<[u8; 4]>) {
 /// True for a table, unless it has the enterprises of option 17.
 fn is_long_form(name: &str, item: &ConfigValue<'_>) -> bool {
     let has_keyword = |table: Section<'_>| {
-        table.entries().iter().any(|(key, _)| matches!(*key, "value" | "send"))
+        table.entries().iter().any(|(key, _)| matches!(*key, "value" | "send" | computed::KEY))
     };
     let is_of_vendor = OptionCode::by_name(name) == Some(OptionCode::VENDOR_OPTS);
     item.is_table() && (!is_of_vendor || item.section().is_some_and(has_keyword))
@@ -87,9 +99,9 @@ fn is_long_form(name: &str, item: &ConfigValue<'_>) -> bool {
 fn by_name(
     name: &str,
     item: &ConfigValue<'_>,
-    known: &Definitions6,
+    known: &Definitions,
 ) -> Option<(OptionCode, Values, Sending)> {
-    let Some((code, format)) = known.option(name) else {
+    let Some((code, format)) = known.ipv6.option(name) else {
         let names = registry::definitions().iter().map(|known| known.name);
         let suggestion = match name {
             "routers" => "IPv6 clients learn routers from router advertisements; ".to_owned(),
@@ -112,35 +124,40 @@ fn by_name(
 fn in_long_form(
     name: &str,
     item: &ConfigValue<'_>,
-    known: &Definitions6,
+    known: &Definitions,
 ) -> Option<(OptionCode, Values, Sending)> {
     let mut section = item.section()?;
-    let named = known.option(name);
+    let named = known.ipv6.option(name);
     let number = match named {
         Some(_) => section.take("code"),
         None => section.need("code", "specify the option code (1 to 65535)"),
     };
     let sending = section.take("send").and_then(|item| item.parse(sending)).unwrap_or_default();
-    let content = (sending != Sending::Never).then(|| {
-        (
-            section
-                .need("value", "specify the value as text, or in hexadecimal with a \"0x\" prefix"),
-            section.take("format"),
-        )
-    });
+    let content = (sending != Sending::Never)
+        .then(|| (value_or_compute(&mut section), section.take("format")));
     section.finish();
     let code = number.as_ref().map_or(named.map(|(code, _)| code), definitions::code)?;
     refuse_set_by_server(code, item)?;
-    let Some((value, format)) = content else {
+    let Some(((value, compute), format)) = content else {
         return Some((code, Values::Single(Vec::new()), sending));
     };
-    let value = value?;
     let format = match (format, number) {
         (Some(format), _) => Some(format.parse(definitions::format)?),
-        (None, Some(_)) => known.format_of(None, code).filter(|_| !is_raw(&value)),
+        (None, Some(_)) => {
+            known.ipv6.format_of(None, code).filter(|_| !value.as_ref().is_some_and(is_raw))
+        }
         (None, None) => named.map(|(_, format)| format),
     };
-    Some((code, encode(format, name, &value, known)?, sending))
+    let values = match compute {
+        Some(item) => Values::Computed(computed::whole(
+            &item,
+            computed::shape6(format),
+            known,
+            ClassFamily::Ipv6,
+        )?),
+        None => encode(format, name, &value?, known)?,
+    };
+    Some((code, values, sending))
 }
 
 fn is_raw(item: &ConfigValue<'_>) -> bool {
@@ -151,7 +168,7 @@ fn encode(
     format: Option<Format>,
     name: &str,
     item: &ConfigValue<'_>,
-    known: &Definitions6,
+    known: &Definitions,
 ) -> Option<Values> {
     if format != Some(Format::VendorOptions) || !item.is_table() {
         return Some(Values::Single(encode_one(format, name, item)?));
@@ -175,29 +192,38 @@ fn encode_one(format: Option<Format>, name: &str, item: &ConfigValue<'_>) -> Opt
 }
 
 /// Reads the sub-options of one enterprise, by the names of their definitions or by number.
-fn enterprise(number: &str, table: &ConfigValue<'_>, known: &Definitions6) -> Option<Vec<u8>> {
+fn enterprise(number: &str, table: &ConfigValue<'_>, known: &Definitions) -> Option<Encoded> {
     let Ok(enterprise) = number.parse::<u32>() else {
         table.fail(format!("`{number}` is not an enterprise number; use a value such as 4491"));
         return None;
     };
-    let mut found = BTreeMap::new();
+    let (mut found, mut parts) = (BTreeMap::new(), BTreeMap::new());
     for (name, item) in table.section()?.entries() {
-        let (code, format) = match (known.own(Some(enterprise), name), name.parse().map(OptionCode))
-        {
-            (Some((code, format)), _) => (code, Some(format)),
-            (None, Ok(code)) => {
-                (code, known.format_of(Some(enterprise), code).filter(|_| !is_raw(&item)))
-            }
-            (None, Err(_)) => {
-                item.fail(format!(
+        let (code, format) =
+            match (known.ipv6.own(Some(enterprise), name), name.parse().map(OptionCode)) {
+                (Some((code, format)), _) => (code, Some(format)),
+                (None, Ok(code)) => {
+                    (code, known.ipv6.format_of(Some(enterprise), code).filter(|_| !is_raw(&item)))
+                }
+                (None, Err(_)) => {
+                    item.fail(format!(
                     "unknown sub-option; use its numeric code, or add an [[option_definition6]] \
                      for {name}"
                 ));
-                continue;
-            }
-        };
-        if encode_one(format, name, &item).and_then(|data| found.insert(code.0, data)).is_some() {
+                    continue;
+                }
+            };
+        if found.contains_key(&code.0) || parts.contains_key(&code.0) {
             item.fail(format!("sub-option {} is set twice; remove the duplicate", code.0));
+        } else if item.is_table() {
+            let part = computed::item_of(&item).and_then(|item| {
+                computed::whole(&item, computed::shape6(format), known, ClassFamily::Ipv6)
+            });
+            let (sub_option, enterprise) = (Some(code.0), Some(enterprise));
+            parts
+                .extend(part.map(|part| (code.0, ComputedPart { sub_option, enterprise, ..part })));
+        } else {
+            found.extend(encode_one(format, name, &item).map(|data| (code.0, data)));
         }
     }
     let mut data = enterprise.to_be_bytes().to_vec();
@@ -206,7 +232,7 @@ fn enterprise(number: &str, table: &ConfigValue<'_>, known: &Definitions6) -> Op
         let len = u16::try_from(value.len()).unwrap_or(u16::MAX);
         data.extend([code, len].into_iter().flat_map(u16::to_be_bytes).chain(value));
     }
-    Some(data)
+    Some((data, parts.into_values().collect()))
 }
 
 fn refuse_set_by_server(code: OptionCode, item: &ConfigValue<'_>) -> Option<()> {

@@ -56,7 +56,7 @@ fn range(text: &str) -> Result<Range6, String> {
 pub(super) fn take_rules(table: &mut Section<'_>, layer: &Layer<'_>) -> PoolRules6 {
     PoolRules6 {
         classes: classes_of(table, layer, ClassFamily::Ipv6),
-        options: options::read(table.section("options"), &layer.definitions.ipv6),
+        options: options::read(table.section("options"), &layer.definitions),
         lifetimes: lifetimes::overrides(table.section("lease")),
         conditionals: conditionals::read(table.take("when"), layer.names(), Vec::new()),
     }

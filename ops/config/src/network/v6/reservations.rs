@@ -1,8 +1,8 @@
 //! `[[subnet6.reservation]]`, and the checks that the reservations of hosts share with it.
 
-use super::definitions::Definitions6;
 use super::validate::on_link;
 use super::{Places, options};
+use crate::expression::Names;
 use crate::network::span::overlaps;
 use crate::network::{ReadKey, take_keys};
 use crate::value;
@@ -11,13 +11,13 @@ use replication_ledger::{Prefix6, PrefixPool, Reservation6, ReservationKey, Sett
 use std::collections::BTreeMap;
 use std::net::Ipv6Addr;
 
-pub(super) fn read(item: &ConfigValue<'_>, known: &Definitions6) -> Option<Reservation6> {
+pub(super) fn read(item: &ConfigValue<'_>, names: Names<'_>) -> Option<Reservation6> {
     let mut section = item.section()?;
     let (own_address, own_prefix) = (section.take("address"), section.take("prefix"));
     let host_name = section.take("hostname").and_then(|item| item.text().map(str::to_owned));
-    let options = options::read(section.section("options"), known);
+    let options = options::read(section.section("options"), names.definitions);
     let duid: ReadKey = |text| value::duid(text).map(ReservationKey::Duid);
-    let mut keys = take_keys(&mut section);
+    let mut keys = take_keys(&mut section, names.keys, true);
     keys.extend(section.take("duid").map(|item| item.parse(duid)));
     section.finish();
     if own_address.is_none() && own_prefix.is_none() {

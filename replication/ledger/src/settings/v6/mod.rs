@@ -44,12 +44,16 @@ pub struct OptionValue6 {
     /// True for a table of vendor sub-options that merges with the tables of other levels. In a
     /// list, the values that it inherits from may follow it. Never set in a host.
     pub merges: bool,
+    /// The parts that are computed for each reply. `data` then has only the enterprise number and
+    /// the constant sub-options.
+    pub computed: Box<[crate::ComputedPart]>,
 }
 
 impl OptionValue6 {
     /// An option for clients that request it.
     pub fn new(code: u16, data: impl Into<Octets>) -> OptionValue6 {
-        OptionValue6 { code, data: data.into(), sending: Sending::Usual, merges: false }
+        let computed = Box::default();
+        OptionValue6 { code, data: data.into(), sending: Sending::Usual, merges: false, computed }
     }
 }
 

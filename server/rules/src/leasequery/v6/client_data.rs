@@ -186,7 +186,8 @@ fn write_configured(
     ];
     let mut values = levels.into_iter().flatten().flatten().filter(|value| value.code == code.0);
     let is_sent = values.clone().all(|value| value.sending != Sending::Never);
-    if let Some(value) = values.next().filter(|_| is_sent) {
+    // A computed value needs the client's message, which the lease does not store.
+    if let Some(value) = values.next().filter(|value| is_sent && value.computed.is_empty()) {
         writer.option(code, &value.data);
     }
 }

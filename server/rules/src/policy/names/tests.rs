@@ -261,3 +261,21 @@ fn no_client_gets_a_name_that_others_trust() {
     let (_, wanted) = reply_and_records(settings, ask);
     assert_eq!(wanted.map(|(name, ..)| name), Some(wire("wpad.example.net")));
 }
+
+#[test]
+fn a_computed_name_replaces_that_of_the_client_and_is_one_checked_label() {
+    use replication_ledger::{Field, Operation, Slice, Value};
+    let name_on = |circuit_id: &[u8], generated_prefix: &str| {
+        let operations = vec![Operation::Field(Field::RelaySubOption(1), Slice::default())];
+        let (computed, generated_prefix) = (Some(Value { operations }), generated_prefix.into());
+        let rules = NameRules { computed, generated_prefix, ..NameRules::default() };
+        let ask = Ask::selecting(1, OUR_ID, ip("10.0.0.10")).with(81, &fqdn(S, b"laptop"));
+        let ask = ask.relay(&[&[1, circuit_id.len() as u8], circuit_id].concat());
+        reply_and_records(with_dns(rules), ask).1.map(|(name, ..)| name)
+    };
+    assert_eq!(name_on(b"Room 12", ""), Some(wire("room-12.example.net")));
+    assert_eq!(name_on(b"www.example.org.", ""), Some(wire("www-example-org.example.net")));
+    assert_eq!(name_on(b"WPAD", ""), None);
+    assert_eq!(name_on(b"...", ""), None);
+    assert_eq!(name_on(b"wpad", "ip-"), Some(wire("ip-10-0-0-10.example.net")));
+}

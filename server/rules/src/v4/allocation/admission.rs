@@ -1,7 +1,7 @@
 //! Checks whether a client may have an address at all, by the settings of the operator.
 
 use crate::allocation::offers::{CircuitKey, Offers};
-use crate::allocation::quota::{DefaultLimit, Limit, Quota, has, is_reached};
+use crate::allocation::quota::{DefaultLimit, Limit, Quota, has, has_other_key, is_reached};
 use crate::context::DecisionContext;
 use crate::records::recent;
 use crate::v4::allocation::allocator::Choice;
@@ -10,7 +10,9 @@ use crate::v4::parsed_message::RelayOptions;
 use crate::v4::request::Request;
 use crate::v4::subnet_selection::{self, Link};
 use crate::why::drop_reason::DropReason;
-use replication_ledger::{Binding, BindingState, BootpService, Class, LedgerView, Line, Subnet};
+use replication_ledger::{
+    Binding, BindingState, BootpService, Class, LedgerView, Line, Subnet, VpnAddress,
+};
 
 /// True if this subnet serves the client.
 // [H-31] Administrative policy: a subnet may serve only known clients. Others are ignored.
@@ -37,7 +39,7 @@ pub(crate) fn serves_dhcp(subnet: &Subnet, is_known: bool) -> bool {
 /// its class counts.
 ///
 /// Two clients may exceed a limit together if their promises are committed at the same time. That
-/// cannot happen on one circuit, because offers and uncommitted promises count there.
+/// cannot happen on one circuit or key value of one server, because uncommitted promises count there.
 ///
 /// # Errors
 /// The limit that forbids it.
@@ -50,15 +52,49 @@ pub(crate) fn within_limit<V: LedgerView>(
     offers: &Offers,
 ) -> Result<(), DropReason> {
     if has(&request.client, choice.address, context) {
-        return Ok(());
+        return check_moved_lease(choice, request, context, offers);
     }
     if is_class_full(request, None, context) {
         return Err(DropReason::ClassLimit);
     }
     match choice.reservation {
         Some(_) => Ok(()),
+        None if is_key_full(choice.address, request, None, context, offers) => {
+            Err(DropReason::KeyLimit)
+        }
         None => check_mac_and_line(choice, request, relay, context, offers),
     }
+}
+
+/// Checks that a client may keep its lease, if that now counts toward another key value.
+pub(crate) fn check_moved_lease<V: LedgerView>(
+    choice: &Choice<'_>,
+    request: &Request<'_>,
+    context: &DecisionContext<'_, V>,
+    offers: &Offers,
+) -> Result<(), DropReason> {
+    let mut limits = request.keys.limits(request.inputs.classes, context.settings(), None);
+    let is_refused = choice.reservation.is_none()
+        && limits.any(|limit| {
+            let own = recent(context.view.bindings_of_client(&request.client));
+            has_other_key(choice.address, limit.0, context)
+                && quota(request, context).is_key_full(limit, choice.address, own, offers)
+        });
+    if is_refused { Err(DropReason::KeyLimit) } else { Ok(()) }
+}
+
+/// True if a limit per key forbids this pool address. A `transferred` lease does not count.
+pub(super) fn is_key_full<V: LedgerView>(
+    address: VpnAddress,
+    request: &Request<'_>,
+    transferred: Option<&Binding>,
+    context: &DecisionContext<'_, V>,
+    offers: &Offers,
+) -> bool {
+    request.keys.limits(request.inputs.classes, context.settings(), None).any(|limit| {
+        let own = recent(context.view.bindings_of_client(&request.client)).chain(transferred);
+        quota(request, context).is_key_full(limit, address, own, offers)
+    })
 }
 
 /// Returns the client's line as the table of offers knows it.

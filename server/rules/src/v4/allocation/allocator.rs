@@ -94,10 +94,10 @@ pub(crate) fn reservation_at<'a>(
 }
 
 /// Returns the addresses of the client's reservations on this link, and all those of its host.
-pub(super) fn reserved_addresses<'a, V: LedgerView>(
-    request: &Request<'a>,
+pub(super) fn reserved_addresses<'a, 'r, V: LedgerView>(
+    request: &'r Request<'a>,
     link: Link<'a>,
-    relay: &RelayOptions<'a>,
+    relay: &'r RelayOptions<'a>,
     context: &DecisionContext<'a, V>,
 ) -> impl Iterator<Item = Ipv4Addr> {
     let reservations =

@@ -33,7 +33,7 @@ impl<'a> Transfer<'a> {
     ) -> Option<Transfer<'a>> {
         let relay = request.has_reservation.then_some(&request.relay)?;
         let transfer = allocator::reserved_addresses(request, link, relay, context)
-            .filter_map(|ip| Transfer::at(ip, request, link, context))
+            .filter_map(|ip| Transfer::at(ip, request, link, context, offers))
             .filter(|it| it.choice.reservation.is_some())
             .find(|it| is_available(it.choice.address, &request.client, context, offers))?;
         allocator::reserved(request, link, relay, context, offers).is_none().then_some(transfer)
@@ -50,7 +50,7 @@ impl<'a> Transfer<'a> {
         // Of several devices, the one that has been silent for longest is most likely gone.
         let transfer = line_leases::of_line(request, link, context)
             .into_iter()
-            .filter_map(|record| Transfer::at(record.address.ip, request, link, context))
+            .filter_map(|record| Transfer::at(record.address.ip, request, link, context, offers))
             .filter(|transfer| transfer.choice.reservation.is_none())
             .filter(|transfer| {
                 is_available(transfer.choice.address, &request.client, context, offers)
@@ -61,7 +61,8 @@ impl<'a> Transfer<'a> {
         (!has_own).then_some(transfer)
     }
 
-    /// Returns the transfer of the device's oldest lease, if its MAC address or line is at its limit.
+    /// Returns the transfer of the device's oldest lease, if its MAC address, line or key value is at
+    /// its limit.
     pub(crate) fn at_limit<V: LedgerView>(
         request: &Request<'a>,
         link: Link<'a>,
@@ -72,15 +73,22 @@ impl<'a> Transfer<'a> {
         let oldest = quota
             .others_with_mac()
             .filter(|it| device.holds(it, context.settings()))
-            .filter_map(|it| Transfer::at(it.address.ip, request, link, context))
+            .filter_map(|it| Transfer::at(it.address.ip, request, link, context, offers))
             .filter(|it| {
                 it.choice.reservation.is_none() && it.earlier.state == BindingState::Active
             })
             .min_by_key(|it| (it.earlier.cltt, it.earlier.address))?;
         let address = oldest.choice.address;
-        admission::check_mac_and_line(&oldest.choice, request, &request.relay, context, offers)
-            .err()?;
-        is_available(address, &request.client, context, offers).then_some(oldest)
+        let is_at_limit = admission::is_key_full(address, request, None, context, offers)
+            || admission::check_mac_and_line(
+                &oldest.choice,
+                request,
+                &request.relay,
+                context,
+                offers,
+            )
+            .is_err();
+        (is_at_limit && is_available(address, &request.client, context, offers)).then_some(oldest)
     }
 
     /// Returns the transfer of an address that this member has offered to the client.
@@ -94,7 +102,8 @@ impl<'a> Transfer<'a> {
         let is_offered = !context.view.is_free(address)
             && offers.client_of(address, context.now) == Some(&request.client)
             && (offers.probe_of(address) == ProbeState::Done || address.vpn != VpnNumber::GLOBAL);
-        let transfer = is_offered.then(|| Transfer::at(address.ip, request, link, context))??;
+        let transfer =
+            is_offered.then(|| Transfer::at(address.ip, request, link, context, offers))??;
         offers.offers_transfer_of(transfer.earlier).then_some(transfer)
     }
 
@@ -103,14 +112,17 @@ impl<'a> Transfer<'a> {
         request: &Request<'a>,
         link: Link<'a>,
         context: &DecisionContext<'a, V>,
+        offers: &Offers,
     ) -> Option<Transfer<'a>> {
         let successor = Successor { device: device(request), location: Some(request.location()) };
         let choice = allocator::configured(ip, request, link, &request.relay)?;
         let key = choice.reservation.and_then(|it| it.key_of(&request.client, &request.hardware));
         let claim = Claim::ipv4(choice.address, &request.client, key);
         let earlier = transferable(claim, successor, context)?;
-        let is_admitted = !admission::is_class_full(request, Some(earlier), context);
-        is_admitted.then_some(Transfer { choice, earlier })
+        let is_full = admission::is_class_full(request, Some(earlier), context)
+            || choice.reservation.is_none()
+                && admission::is_key_full(choice.address, request, Some(earlier), context, offers);
+        (!is_full).then_some(Transfer { choice, earlier })
     }
 }
 

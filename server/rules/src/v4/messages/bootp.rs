@@ -108,7 +108,7 @@ fn configure<'m, V: LedgerView>(
 fn is_wanted(request: &Request<'_>, from: &Parameters<'_>) -> Result<(), DropReason> {
     let ours = from.server_name();
     let wanted = request.message.sname();
-    match wanted.is_empty() || ours.is_empty() || wanted.eq_ignore_ascii_case(ours.as_bytes()) {
+    match wanted.is_empty() || ours.is_empty() || wanted.eq_ignore_ascii_case(&ours) {
         true => Ok(()),
         false => Err(DropReason::OtherServer),
     }

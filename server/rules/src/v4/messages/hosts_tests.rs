@@ -212,7 +212,8 @@ fn a_host_has_its_own_lease_time_and_a_script_that_only_ipxe_gets() {
             else {
                 panic!("no offer")
             };
-            plan.parameters.expect("an offer has them").file().to_owned()
+            String::from_utf8_lossy(&plan.parameters.expect("an offer has them").file())
+                .into_owned()
         })
     };
     assert_eq!(file_of(Ask::discover(3)), "undionly.kpxe");

@@ -34,7 +34,9 @@ pub(super) fn inform<'m, V: LedgerView>(
         context.index.reservations(settings, link.positions, request, &request.relay).next();
     let reservation = reservation.map(Reserved::Reservation);
     let address = message.header.ciaddr;
-    let parameters = Parameters::for_request(request, settings, subnet, reservation, address);
+    let mut parameters = Parameters::for_request(request, settings, subnet, reservation, address);
+    // The client has chosen this address, so computed values do not treat it as leased.
+    parameters.inputs = Some(request.inputs.for_reply(std::net::Ipv4Addr::UNSPECIFIED));
     let (identifier, ack) =
         (server_identifier(request, &request.relay, context), Some(MessageType::Ack));
     Ok(Intent::Reply(ReplyPlan::configuration(message, settings, identifier, parameters, ack)))

@@ -52,8 +52,9 @@ pub fn decide<'m, V: LedgerView>(
         }
         _ => decide_for_client(parsed, message_type, arrival, context, offers),
     });
-    if let Ok(Intent::Promise { pending, .. }) = &intent {
+    if let Ok(Intent::Promise { command, pending, .. }) = &intent {
         offers.accept(pending.address, context.now);
+        offers.count_toward_keys(command, context.now);
     }
     intent.unwrap_or_else(Intent::Drop)
 }
@@ -181,6 +182,9 @@ fn promise<'m, V: LedgerView>(
         message.vendor_class_identifier().unwrap_or_default(),
     );
     details.set_relay_source(origin::relay_source(request, context));
+    let classes = request.inputs.classes;
+    let of_keys = request.keys.limits(classes, settings, None).filter(|_| reservation.is_none());
+    let of_keys = of_keys.map(|(number, _)| number);
     let bind = Bind {
         address,
         client: request.client.clone(),
@@ -189,7 +193,7 @@ fn promise<'m, V: LedgerView>(
         reservation: key,
         giaddr: message.header.giaddr,
         details,
-        classes: request.inputs.classes.of(settings).filter_map(Class::limited).collect(),
+        classes: classes.of(settings).filter_map(Class::limited).chain(of_keys).collect(),
         names: names::requested_names(message, &parameters, address.ip, lease_seconds, is_again),
         is_renewal,
     };

@@ -360,6 +360,10 @@ fn verify<'m, V: LedgerView>(
     if reservation.is_none() && has_changed_line(binding, request, context) {
         return refuse(OTHER_LINE, context, nak);
     }
+    if state == RequestState::InitReboot {
+        let choice = Choice { address, subnet, reservation };
+        admission::check_moved_lease(&choice, request, context, offers)?;
+    }
     let renewed = binding.filter(|_| state != RequestState::InitReboot);
     if let Some(left) = renewed.and_then(|renewed| LeftAddress::by(renewed, subnet, context)) {
         context.has_left(left);

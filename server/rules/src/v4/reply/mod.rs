@@ -139,9 +139,9 @@ pub fn encode_reply(plan: &ReplyPlan<'_>, buffer: &mut Vec<u8>) -> OptionSet {
     };
     writer.header(&header);
     if let Some(parameters) = plan.parameters {
-        // Both fit, because the configuration was checked.
-        let _ = writer.sname(parameters.server_name().as_bytes());
-        let _ = writer.file(parameters.file().as_bytes());
+        // Both fit, because constants and computed results are checked.
+        let _ = writer.sname(&parameters.server_name());
+        let _ = writer.file(&parameters.file());
     }
     options::relay_agent_information(&mut writer, message, plan.settings);
     options::write(&mut writer, plan);

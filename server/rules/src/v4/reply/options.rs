@@ -121,7 +121,7 @@ fn write_without_address(
     if parameters.prefers_ipv6(message)
         && let Some(seconds) = parameters.configured(OptionCode::IPV6_ONLY_PREFERRED)
     {
-        let _ = writer.option(OptionCode::IPV6_ONLY_PREFERRED, seconds);
+        let _ = writer.option(OptionCode::IPV6_ONLY_PREFERRED, &seconds);
     }
     // [O-60] The client gets no address, and must not choose a link-local one.
     if plan.message_type == Some(MessageType::Offer)

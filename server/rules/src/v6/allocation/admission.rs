@@ -1,27 +1,32 @@
-//! Checks that a class, a MAC address and a line may have one more lease, and keeps it for its IA.
+//! Checks that a class, a key value, a MAC address and a line may have one more lease, and keeps it
+//! for its IA.
 
 use super::pools::{pools, pools_len};
 use super::search::{Choice, Search};
 use crate::allocation::offers::{CircuitKey, Offers};
-use crate::allocation::quota::{DefaultLimit, Limit, Quota, has};
+use crate::allocation::quota::{DefaultLimit, Limit, Quota, has, has_other_key};
 use crate::limits::LEASES6_PER_MAC;
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{
     Binding, BindingState, ClientRules6, Details6, IaType, Identity6, KeyRange, LedgerView, Line,
     VpnNumber,
 };
+use server_wire::v6::MessageType;
 
 impl<'a, V: LedgerView> Search<'_, 'a, V> {
     /// Keeps the lease from other clients until it is committed, or the offer has run out.
     ///
     /// # Errors
-    /// The client's class, MAC address or line has as many leases as it may.
+    /// The client's class, key value, MAC address or line has as many leases as it may.
     pub(in crate::v6) fn offer(
         &self,
         choice: &Choice<'_>,
         offers: &mut Offers,
     ) -> Result<(), DropReason> {
         let circuit = self.circuit();
+        if self.is_key_full(choice, offers) {
+            return Err(DropReason::KeyLimit);
+        }
         if !self.has(choice) {
             if self.is_class_full(choice) {
                 return Err(DropReason::ClassLimit);
@@ -56,6 +61,22 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
             let own = self.own_records().map(|(binding, _)| binding);
             self.quota().is_class_full(class, max, own.chain(choice.transferred))
         })
+    }
+
+    /// True if a limit per key forbids a new lease, or one that has moved to another key value.
+    /// Renewals are never refused.
+    pub(super) fn is_key_full(&self, choice: &Choice<'_>, offers: &Offers) -> bool {
+        let request = self.request;
+        let is_renewal =
+            matches!(request.message.message_type, MessageType::RENEW | MessageType::REBIND);
+        let ia_type = Some(IaType::of(choice.prefix));
+        choice.reservation.is_none()
+            && request.keys.limits(request.classes, request.settings, ia_type).any(|limit| {
+                let is_checked = !self.has(choice)
+                    || !is_renewal && has_other_key(choice.key, limit.0, self.context);
+                let own = self.own_records().map(|(binding, _)| binding).chain(choice.transferred);
+                is_checked && self.quota().is_key_full(limit, choice.key, own, offers)
+            })
     }
 
     pub(super) fn check_mac_and_line(

@@ -23,8 +23,8 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         (!is_taken).then_some(Choice { transferred: Some(earlier), ..choice })
     }
 
-    /// Offers the device's oldest lease, if its MAC address or line is at its limit. Prefixes of the
-    /// preferred length come first.
+    /// Offers the device's oldest lease, if its MAC address, line or key value is at its limit.
+    /// Prefixes of the preferred length come first.
     pub(in crate::v6) fn transfer_at_limit(&self, offers: &mut Offers) -> Option<Choice<'a>> {
         let device = self.starting_device().filter(|_| !self.ia.is_surplus)?;
         let rank = |it: &Choice<'_>| {
@@ -41,7 +41,9 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
             .filter_map(|it| it.ipv6().filter(|it| it.iaid != registration_iaid(it.prefix.address)))
             .filter_map(|it| self.transferred(self.configured(it.prefix).ok()?))
             .min_by_key(rank)?;
-        self.check_mac_and_line(&oldest, self.circuit(), offers).err()?;
+        if !self.is_key_full(&Choice { transferred: None, ..oldest }, offers) {
+            self.check_mac_and_line(&oldest, self.circuit(), offers).err()?;
+        }
         self.offer(&oldest, offers).ok()?;
         self.context.refused_by(None);
         Some(oldest)

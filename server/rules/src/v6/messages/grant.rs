@@ -11,7 +11,7 @@ use crate::v6::request::Request;
 use crate::v6::{names, parameters, reconfigure};
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{
-    Bind, Binding, BindingState, Command, Details6, Device6, IaType, LedgerView, LimitedClasses,
+    Bind, Binding, BindingState, ClassNumber, Command, Details6, Device6, IaType, LedgerView,
     Octets, Prefix6, Refusal, VALID_SECONDS_MIN,
 };
 use server_wire::v6::MessageType;
@@ -121,7 +121,10 @@ fn command(
     // [AV-S5] [V-40] The client counts from the Reply, so the promise outlasts the valid lifetime.
     let mut bind = Box::new(Bind::ipv6(choice.key, client.clone(), request.hardware, details));
     bind.names = names::requested(request, grant);
-    bind.classes = limited_classes(request, IaType::of(choice.prefix));
+    let ia_type = IaType::of(choice.prefix);
+    let of_keys = request.keys.limits(request.classes, request.settings, Some(ia_type));
+    let of_keys = of_keys.filter(|_| choice.reservation.is_none()).map(|(number, _)| number);
+    bind.classes = limited_classes(request, ia_type).chain(of_keys).collect();
     bind.reservation = choice.reservation.cloned();
     bind.is_renewal = is_renewal(request);
     match choice.transferred {
@@ -136,8 +139,11 @@ fn is_renewal(request: &Request<'_>) -> bool {
 }
 
 /// Returns the client's classes that limit this type of lease.
-pub(super) fn limited_classes(request: &Request<'_>, ia_type: IaType) -> LimitedClasses {
-    request.classes.of(request.settings).filter_map(|class| class.limited6(ia_type)).collect()
+pub(super) fn limited_classes(
+    request: &Request<'_>,
+    ia_type: IaType,
+) -> impl Iterator<Item = ClassNumber> {
+    request.classes.of(request.settings).filter_map(move |class| class.limited6(ia_type))
 }
 
 /// Returns what the ledger stores of the client.

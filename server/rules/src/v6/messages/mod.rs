@@ -53,7 +53,8 @@ pub fn decide<'m, V: LedgerView>(
     offers: &mut Offers,
 ) -> Intent<'m> {
     let intent = decide_for_client(parsed, context, offers).unwrap_or_else(Intent::Drop);
-    if let Intent::Promise { reply, .. } = &intent {
+    if let Intent::Promise { commands, reply } = &intent {
+        commands.iter().for_each(|command| offers.count_toward_keys(command, context.now));
         reply.plan.grants().for_each(|grant| offers.accept(grant.choice.key, context.now));
     }
     intent

@@ -95,7 +95,7 @@ fn hold<V: LedgerView>(
     };
     let bind = Bind::ipv6(choice.key, ia.client.clone(), request.hardware, details);
     Some(Command::Bind(Box::new(Bind {
-        classes: limited_classes(request, ia.client.ia_type()?),
+        classes: limited_classes(request, ia.client.ia_type()?).collect(),
         ..bind
     })))
 }

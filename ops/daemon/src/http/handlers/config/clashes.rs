@@ -1,4 +1,4 @@
-//! Conflicts between hosts and the reservations of network.toml.
+//! Conflicts between hosts and the reservations or keys of network.toml.
 
 use super::FILE;
 use crate::http::error::ApiError;
@@ -13,6 +13,21 @@ use std::collections::BTreeMap;
 
 /// The most reservations that are compared with the hosts under one lock.
 const PORTION_LEN: usize = 4096;
+
+/// Refuses a configuration that removes a key that hosts use, or changes its value.
+pub(super) fn check_keys(api: &Api, settings: &Settings) -> Result<(), ApiError> {
+    api.backend.read(|view| {
+        let active = &view.globals().settings;
+        let Some(key) = active.key_in_use_changed_by(settings, view.hosts()) else { return Ok(()) };
+        let (name, count) = (&key.name, view.hosts().key_uses(key.name.as_bytes()));
+        let reason = format!(
+            "cannot remove the key `{name}` or change its `value`, because host reservations use it \
+             ({count} in total) and would no longer match their clients; add a [[key]] with another \
+             name, move the hosts to it, and then remove `{name}`"
+        );
+        Err(ApiError::NotNow { reason })
+    })
+}
 
 /// Refuses a configuration that has a reservation for the key or the address of a host.
 pub(crate) fn check_reservations(

@@ -31,7 +31,7 @@ pub(crate) fn effect(backend: &RunningMember, after: &Settings, now: Timestamp) 
             let is_refused = |binding: &&Binding| {
                 let reservation = after.reservation_of(binding.address);
                 binding.state == BindingState::Active
-                    && reservation.is_some_and(|known| !known.may_name_holder(binding))
+                    && reservation.is_some_and(|known| !known.may_name_holder(binding, after))
             };
             for binding in bindings.filter(is_refused) {
                 pool(&mut pools, settings, binding).leases_not_renewed += 1;
@@ -39,7 +39,7 @@ pub(crate) fn effect(backend: &RunningMember, after: &Settings, now: Timestamp) 
         });
     }
     let pools: Vec<PoolEffect> = pools.into_values().collect();
-    let pools6 = effect6::pools(backend, preview.ended6, &after.ipv6);
+    let pools6 = effect6::pools(backend, preview.ended6, after);
     ConfigEffect {
         leases_ended: pools.iter().chain(&pools6).map(|pool| pool.leases_ended).sum(),
         leases_not_renewed: pools.iter().chain(&pools6).map(|pool| pool.leases_not_renewed).sum(),

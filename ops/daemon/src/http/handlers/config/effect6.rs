@@ -6,8 +6,8 @@ use crate::scan::SCAN_LEN;
 use ops_api::config::PoolEffect;
 use ops_config::vpn_text;
 use replication_ledger::{
-    Binding, BindingState, Details6, KeyRange, LedgerView, Prefix6, Range6, Reserved, Settings6,
-    Timestamp, VpnNumber,
+    Binding, BindingState, Details6, KeyRange, LedgerView, Prefix6, Range6, Reserved, Settings,
+    Settings6, Timestamp, VpnNumber,
 };
 use std::collections::BTreeMap;
 
@@ -18,7 +18,7 @@ type Counts = BTreeMap<(VpnNumber, Prefix6, Option<Range6>), PoolEffect>;
 pub(super) fn pools(
     backend: &RunningMember,
     ended: Vec<KeyRange>,
-    after: &Settings6,
+    after: &Settings,
 ) -> Vec<PoolEffect> {
     let mut counts = Counts::new();
     each_binding(backend, ended, |settings, binding| {
@@ -26,7 +26,7 @@ pub(super) fn pools(
             pool(&mut counts, &settings.ipv6, lease).leases_ended += 1;
         }
     });
-    for portion in Vec::from_iter(after.reservations()).chunks(SCAN_LEN) {
+    for portion in Vec::from_iter(after.ipv6.reservations()).chunks(SCAN_LEN) {
         backend.read(|view| {
             for (subnet, reservation) in portion {
                 let bindings =
@@ -34,7 +34,7 @@ pub(super) fn pools(
                 // A lease whose reservation changes is counted above.
                 let refused = bindings.filter(|binding| {
                     Reserved::of(view, binding.address).is_none()
-                        && !Reserved::Reservation6(reservation).fits_holder(binding)
+                        && !Reserved::Reservation6(reservation).fits_holder(binding, after)
                 });
                 for lease in refused.filter_map(active) {
                     pool(&mut counts, &view.globals().settings.ipv6, lease).leases_not_renewed += 1;

@@ -64,7 +64,9 @@ pub(super) fn leases_of<'a>(
                 }
                 HostKey::Hardware(hardware) => view.bindings_of_hardware(hardware).for_each(check),
                 HostKey::RemoteId(octets) => view.bindings_of_remote_id(octets).for_each(check),
-                HostKey::Named(key) => view.bindings_of_remote_id(key.scope()).for_each(check),
+                HostKey::Named(key) if key.is_switch_port() => {
+                    view.bindings_of_remote_id(key.scope()).for_each(check);
+                }
                 HostKey::Duid(duid) => view.bindings_of_duid(duid).for_each(check),
                 _ => unread = Some(VpnAddress::FIRST),
             }

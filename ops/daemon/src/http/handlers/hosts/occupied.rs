@@ -85,7 +85,9 @@ fn lease6(
 ) -> Option<OccupiedLease6> {
     let globals = view.globals();
     let key = globals.spaces.key_of(host.vpn, reserved)?;
-    let same = view.binding(key).filter(|binding| !Reserved::Host(host).fits_holder(binding));
+    let same = view
+        .binding(key)
+        .filter(|binding| !Reserved::Host(host).fits_holder(binding, &globals.settings));
     let of_other_lengths =
         globals.spaces.overlapping(KeyRange::one(key)).flat_map(|keys| view.bindings_in(keys));
     let may_be_used =

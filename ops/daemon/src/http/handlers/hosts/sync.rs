@@ -215,7 +215,7 @@ fn leases_ended(api: &Api, changes: &[HostChange], old: &HostTable) -> u64 {
                 let stays = new.with_address(binding.address).is_some_and(|new| {
                     let had_keys =
                         old.with_address(binding.address).is_some_and(|old| old.keys == new.keys);
-                    had_keys || Reserved::Host(new).fits_holder(binding)
+                    had_keys || Reserved::Host(new).fits_holder(binding, &view.globals().settings)
                 });
                 ended.extend((!stays).then_some(binding.address));
             }
@@ -237,7 +237,7 @@ fn leases6_ended(api: &Api, old: &HostTable, new: &HostTable) -> Vec<LeaseKey> {
                 view.binding6(vpn, lease).filter(|it| it.state == BindingState::Active)?;
             let stays = new.get(place).is_some_and(|new| {
                 old.get(place).is_some_and(|old| old.keys == new.keys)
-                    || Reserved::Host(new).fits_holder(binding)
+                    || Reserved::Host(new).fits_holder(binding, &view.globals().settings)
             });
             (!stays).then_some(binding.address)
         })

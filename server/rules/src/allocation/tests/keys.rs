@@ -1,0 +1,263 @@
+//! Hosts, reservations and limits by named key, for each kind of lease.
+
+use super::site::{Client, Kind, Site, client, for_each_kind_in};
+use crate::fixture::{Ask, OUR_ID, Seen, at, ip};
+use crate::v6::fixture::lease;
+use crate::{DropReason, NetworkIndex, host_of_lease};
+use replication_ledger::*;
+use server_wire::MessageType::Ack;
+
+/// Returns the key "modem", which is the first octet of the remote ID.
+fn modem() -> KeyDefinition {
+    let first_octet = Operation::Field(Field::RelaySubOption(2), Slice { start: 0, end: Some(1) });
+    let value = Value { operations: vec![first_octet] };
+    KeyDefinition { name: "modem".into(), value, condition: None, family: ClassFamily::All }
+}
+
+fn key(value: &str) -> ReservationKey {
+    ReservationKey::Named(Box::new(NamedKey::defined("modem", value.as_bytes().into())))
+}
+
+fn condition(field: Field, test: Test) -> Condition {
+    let question = Question::Value(Part::whole(field), test);
+    Condition { steps: vec![Step { question, yes: HOLDS, no: FAILS }] }
+}
+
+/// Returns a class with a limit per modem. Remote IDs that end with `!` are outside it.
+fn limited(max: u32) -> Class {
+    let mut outside = condition(Field::RelaySubOption(2), Test::EndsWith(b"!"[..].into()));
+    (outside.steps[0].yes, outside.steps[0].no) = (FAILS, HOLDS);
+    let max = Some(max);
+    let key_limit = Some(KeyLimit { key: 0, addresses: max, addresses6: max, prefixes: max });
+    Class { key_limit, family: ClassFamily::All, ..Class::new("cpe", outside) }
+}
+
+fn configure(site: &mut Site, change: impl FnOnce(&mut Settings)) -> Outcome {
+    let cluster = &mut site.fixture.cluster;
+    let mut settings = Box::new(cluster.table.globals().settings.clone());
+    change(&mut settings);
+    let outcome =
+        cluster.commit(1, Command::Configure { replaces_revision: settings.revision, settings });
+    cluster.settle();
+    outcome
+}
+
+fn put(site: &mut Site, name: &str, host: Option<Host>) -> Outcome {
+    let change =
+        HostChange { name: name.into(), replaces: ReplacedHost::Any, host: host.map(Box::new) };
+    let command = Command::ChangeHosts { change: Box::default(), hosts: vec![change] };
+    let outcome = site.fixture.cluster.commit(1, command);
+    site.fixture.cluster.settle();
+    outcome
+}
+
+fn with_limit(max: u32, test: impl Fn(&mut Site)) {
+    for_each_kind_in(Version(9), Default::default(), |site| {
+        configure(site, |settings| {
+            (settings.keys, settings.classes) = (vec![modem()], vec![limited(max)])
+        });
+        test(site);
+    });
+}
+
+fn with_ipv4_limit(max: u32, test: impl Fn(&mut Site)) {
+    with_limit(max, |site| {
+        if site.kind == Kind::Ipv4 {
+            test(site);
+        }
+    });
+}
+
+/// Returns a host with a lease of each kind outside the pools.
+fn subscriber(value: &str) -> Host {
+    let ipv6 = Host6 {
+        addresses: [lease("2001:db8:1::8").address].into(),
+        prefixes: [lease("2001:db8:800::/48")].into(),
+        ..Host6::default()
+    };
+    Host {
+        addresses: [ip("10.0.0.8")].into(),
+        ipv6: Some(Box::new(ipv6)),
+        ..Host::new("flat", [key(value)])
+    }
+}
+
+fn is_reserved(site: &Site, lease: Result<LeaseKey, &str>) -> bool {
+    Reserved::of(&site.fixture.cluster.table, lease.expect("a lease")).is_some()
+}
+
+#[test]
+fn each_key_value_has_its_own_limit_and_only_leases_of_the_class_count() {
+    with_limit(2, |site| {
+        assert!(site.obtain(client(9, 9, "a!")).is_ok(), "the modem is outside the class");
+        let first = site.obtain(client(1, 1, "a1")).expect("a lease");
+        assert!(site.obtain(client(2, 2, "a2")).is_ok());
+        assert_eq!(site.obtain(client(3, 3, "a3")), Err("key_limit"));
+        assert_eq!(site.obtain(client(1, 1, "a1")), Ok(first));
+        assert!(site.obtain(client(4, 4, "b1")).is_ok());
+        site.fixture.cluster.commit(1, Command::Reset { address: first });
+        assert!(site.obtain(client(3, 3, "a3")).is_ok());
+    });
+}
+
+#[test]
+fn clients_without_the_key_are_not_limited() {
+    with_limit(1, |site| (1..5).for_each(|id| assert!(site.obtain(client(id, id, "")).is_ok())));
+}
+
+#[test]
+fn a_device_with_a_new_identifier_takes_over_its_own_lease_at_the_limit() {
+    with_limit(1, |site| {
+        let first = site.obtain(client(1, 1, "a"));
+        assert_eq!(site.obtain(client(2, 1, "a")), first);
+        assert_eq!(site.obtain(client(3, 3, "a")), Err("key_limit"));
+    });
+}
+
+#[test]
+fn a_lease_cannot_be_carried_to_a_subscriber_that_is_at_its_limit() {
+    with_limit(1, |site| {
+        site.obtain(client(1, 1, "a")).expect("a lease");
+        let moved = site.obtain(client(2, 2, "b")).expect("a lease");
+        assert_eq!(site.obtain(client(2, 2, "a")), Err("key_limit"));
+        if site.kind == Kind::Ipv4 {
+            let reboot = client(2, 2, "a").ask4(Ask::init_reboot(2, moved.ip));
+            assert_eq!(site.fixture.cluster.serve(&reboot).err(), Some(DropReason::KeyLimit));
+        }
+        assert!(site.obtain(client(2, 2, "c")).is_ok());
+        assert!(site.obtain(client(3, 3, "b")).is_ok(), "the lease no longer counts there");
+    });
+}
+
+#[test]
+fn leases_that_predate_a_limit_are_kept() {
+    for_each_kind_in(Version(9), Default::default(), |site| {
+        let leases = [1, 2].map(|id| site.obtain(client(id, id, "a")));
+        configure(site, |settings| {
+            (settings.keys, settings.classes) = (vec![modem()], vec![limited(1)])
+        });
+        assert_eq!([1, 2].map(|id| site.obtain(client(id, id, "a"))), leases);
+        assert_eq!(site.obtain(client(3, 3, "a")), Err("key_limit"));
+    });
+}
+
+#[test]
+fn a_unicast_renewal_stays_counted_by_its_stored_option_82() {
+    with_ipv4_limit(1, |site| {
+        let address = site.obtain(client(1, 1, "a")).expect("a lease");
+        let renewal = client(1, 1, "").ask4(Ask::renewing(1, address.ip));
+        assert_eq!(site.fixture.cluster.serve(&renewal).map(|reply| reply.message_type), Ok(Ack));
+        assert_eq!(site.obtain(client(2, 2, "a")), Err("key_limit"));
+    });
+}
+
+#[test]
+fn a_burst_of_requests_cannot_exceed_the_limit_before_the_first_commit() {
+    with_ipv4_limit(2, |site| {
+        let clients = [1, 2, 3].map(|id| client(id, id, "a"));
+        let offers = clients.map(|client| site.offer(client).expect("an offer"));
+        let mut request = |client: Client, offer: LeaseKey| {
+            site.fixture.cluster.see(&client.ask4(Ask::selecting(client.mac, OUR_ID, offer.ip)))
+        };
+        for position in [0, 1, 1] {
+            assert!(matches!(request(clients[position], offers[position]), Seen::Promised { .. }));
+        }
+        assert!(matches!(request(clients[2], offers[2]), Seen::Dropped(DropReason::KeyLimit)));
+    });
+}
+
+#[test]
+fn a_burst_of_dhcpv6_requests_cannot_exceed_the_limit_either() {
+    with_limit(1, |site| {
+        if site.kind == Kind::Ipv4 {
+            return;
+        }
+        let request = |id| {
+            client(id, id, "a").solicit(site.kind).then(server_wire::v6::MessageType::REQUEST, &[])
+        };
+        let (first, second) = (request(1), request(2));
+        site.fixture.see(&first.encode()).expect("a proposal");
+        assert_eq!(site.fixture.reply(&second).summary.reason, "key_limit");
+    });
+}
+
+#[test]
+fn a_host_is_found_by_its_key_and_its_address_is_outside_the_limit() {
+    with_limit(1, |site| {
+        site.obtain(client(1, 1, "a1")).expect("a lease");
+        assert_eq!(put(site, "flat", Some(subscriber("a"))), Outcome::Done { count: 1 });
+        let reserved = site.obtain(client(2, 2, "a2"));
+        assert!(is_reserved(site, reserved));
+        let other = site.obtain(client(3, 3, "b2"));
+        assert!(!is_reserved(site, other));
+        let table = &site.fixture.cluster.table;
+        let settings = &table.globals().settings;
+        let index = NetworkIndex::new(settings);
+        for (lease, is_of_host) in [(reserved, true), (other, false)] {
+            let binding = table.binding(lease.expect("a lease")).expect("a binding");
+            let host = host_of_lease(binding, table.hosts(), settings, &index);
+            assert_eq!(host.is_some(), is_of_host);
+            assert_eq!(Reserved::Host(&subscriber("a")).fits_holder(binding, settings), is_of_host);
+            assert_eq!(binding.classes.numbers().is_empty(), is_of_host);
+        }
+    });
+}
+
+#[test]
+fn a_reservation_by_key_applies_only_to_clients_that_satisfy_its_match() {
+    for_each_kind_in(Version(9), Default::default(), |site| {
+        configure(site, |settings| {
+            let only = condition(Field::RelaySubOption(2), Test::EndsWith(b"1"[..].into()));
+            settings.keys = vec![KeyDefinition { condition: Some(only), ..modem() }];
+            settings.subnets[0].reservations.push(Reservation::new(key("a"), ip("10.0.0.8")));
+            settings.ipv6.subnets[0].reservations.push(Reservation6 {
+                address: Some(lease("2001:db8:1::8").address),
+                prefix: Some(lease("2001:db8:800::/48")),
+                ..Reservation6::new(key("a"))
+            });
+        });
+        for (id, line, expected) in [(1, "a2", false), (2, "b1", false), (3, "a1", true)] {
+            let lease = site.obtain(client(id, id, line));
+            assert_eq!(is_reserved(site, lease), expected, "{line}");
+        }
+    });
+}
+
+#[test]
+fn a_device_with_its_own_host_is_still_in_the_classes_of_its_subscriber() {
+    with_limit(1, |site| {
+        configure(site, |settings| settings.classes[0].condition = Condition::default());
+        put(site, "flat", Some(Host { classes: ["cpe".into()].into(), ..subscriber("a") }));
+        let devices = [1, 2].map(|mac| ReservationKey::Hardware(crate::fixture::hardware(mac)));
+        put(site, "devices", Some(Host::new("devices", devices)));
+        let lease = site.obtain(client(1, 1, "a"));
+        assert!(!is_reserved(site, lease), "the device's host takes precedence");
+        assert_eq!(site.obtain(client(2, 2, "a")), Err("key_limit"));
+    });
+}
+
+#[test]
+fn a_new_device_takes_over_the_address_of_a_key_that_identifies_a_line() {
+    with_ipv4_limit(4, |site| {
+        put(site, "flat", Some(Host { allows_transfer: true, ..subscriber("a") }));
+        assert_eq!(site.obtain(client(1, 1, "a1")), Ok(at(ip("10.0.0.8"))));
+        assert_ne!(site.obtain(client(2, 2, "b1")), Ok(at(ip("10.0.0.8"))));
+        assert_eq!(site.obtain(client(3, 3, "a2")), Ok(at(ip("10.0.0.8"))));
+    });
+}
+
+#[test]
+fn a_key_cannot_change_while_hosts_use_it() {
+    with_ipv4_limit(1, |site| {
+        let lowered =
+            |settings: &mut Settings| settings.keys[0].value.operations.push(Operation::Lower);
+        let removed =
+            |settings: &mut Settings| (settings.keys, settings.classes) = (vec![], vec![]);
+        put(site, "flat", Some(subscriber("a")));
+        assert_eq!(configure(site, lowered), Outcome::Refused(Refusal::KeyInUse));
+        assert_eq!(configure(site, removed), Outcome::Refused(Refusal::KeyInUse));
+        put(site, "flat", None);
+        assert_eq!(configure(site, removed), Outcome::Done { count: 1 });
+        assert_eq!(put(site, "flat", Some(subscriber("a"))), Outcome::Refused(Refusal::UnknownKey));
+    });
+}
