@@ -121,9 +121,8 @@ impl<V: LedgerView> Judge<'_, V> {
     // [AV-Q4] The lease of another client must end, and every server must know that.
     fn of_binding(&self, key: LeaseKey, reserved: Reserved<'_>) -> Option<Delay> {
         let binding = self.view.binding(key).filter(|known| known.state != BindingState::Free)?;
-        let layout = Layout::of(self.view);
-        let is_own =
-            reserved.fits_holder(binding, layout.settings) || layout.admits_holder(binding);
+        let (layout, settings) = (Layout::of(self.view), &self.view.globals().settings);
+        let is_own = reserved.fits_holder(binding, settings) || layout.admits_holder(binding);
         let Some(wait) = wait_of(self.view, key) else {
             return match binding.state {
                 _ if is_own => None,
