@@ -24,6 +24,7 @@ pub mod history;
 pub mod hosts;
 mod lease_columns;
 pub mod lease_file6;
+pub mod lease_import;
 pub mod lease_summary;
 pub mod leases;
 pub mod leases6;

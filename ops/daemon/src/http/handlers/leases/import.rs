@@ -14,15 +14,9 @@ use axum::{Extension, Json};
 use ops_api::hosts::CHANGES_LEN_MAX;
 use ops_api::leases::{LEASES_PATH, LeaseImport, LeaseRecord, LeftOut};
 use ops_api::tokens::Permission::Operate;
-use ops_config::{number_of_vpn, value, vpn_of_number};
-use replication_ledger::{
-    Bind, ClientKey, Details, ImportedLease, LedgerView, RequestedNames, Reserved, Timestamp,
-    VpnAddress,
-};
+use ops_config::vpn_of_number;
+use replication_ledger::{ClientKey, LedgerView, Reserved, VpnAddress};
 use std::net::Ipv4Addr;
-
-/// A lease without end (RFC 2131 section 3.3).
-const INFINITE_SECONDS: u32 = u32::MAX;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -46,7 +40,7 @@ async fn post(
     let mut left_out = Vec::new();
     let mut leases = Vec::new();
     for (position, record) in records.iter().enumerate() {
-        let read = api.backend.read(|view| lease(record, view, now));
+        let read = api.backend.read(|view| record.to_lease(view.globals(), now));
         let read = read.map_err(|reason| {
             bad_request(format!("lease {} `{}`: {reason}", position + 1, record.ip))
         })?;
@@ -86,44 +80,6 @@ pub(super) fn audit(caller: &CallerName, count: u64) {
 
 fn left(ip: Ipv4Addr, vpn: Option<String>, reason: &str) -> LeftOut {
     LeftOut { ip, vpn, reason: reason.to_owned() }
-}
-
-/// Returns the lease for the ledger. `None` if it has ended.
-fn lease(
-    record: &LeaseRecord,
-    view: &impl LedgerView,
-    now: Timestamp,
-) -> Result<Option<ImportedLease>, String> {
-    let (client, hardware, relay_agent_information, is_declined) =
-        record.values().map_err(|mistakes| mistakes.join("; "))?;
-    let vpn = number_of_vpn(view.globals(), record.vpn.as_deref().unwrap_or_default());
-    let vpn = vpn.map_err(|error| format!("vpn: there is no {error}"))?;
-    let left = record.expires.map(|expires| expires.saturating_sub(now.seconds()));
-    if left == Some(0) {
-        return Ok(None);
-    }
-    let longest = INFINITE_SECONDS - 1;
-    let lease_seconds =
-        left.map_or(INFINITE_SECONDS, |left| u32::try_from(left).unwrap_or(longest).min(longest));
-    let ago = now.seconds().saturating_sub(record.cltt.unwrap_or(now.seconds()));
-    let bind = Bind {
-        address: VpnAddress { vpn, ip: record.ip },
-        client,
-        hardware,
-        lease_seconds,
-        reservation: None,
-        giaddr: record.giaddr.unwrap_or(Ipv4Addr::UNSPECIFIED),
-        details: Details::ipv4(
-            &relay_agent_information,
-            &value::client_octets(record.hostname.as_deref().unwrap_or_default()),
-            &[],
-        ),
-        classes: Default::default(),
-        names: RequestedNames::Unsaid,
-        is_renewal: false,
-    };
-    let seen_seconds_ago = u32::try_from(ago).unwrap_or(longest);
-    Ok(Some(ImportedLease { bind, seen_seconds_ago, is_declined }))
 }
 
 /// Returns the reason why a lease is not in the ledger. `None` if it is there.

@@ -11,19 +11,11 @@ use crate::http::state::Api;
 use crate::runtime;
 use axum::extract::State;
 use axum::{Extension, Json};
-use ops_api::lease_file6::{LeaseImport6, LeaseRecord6, LeaseValues6, LeftOut6};
+use ops_api::lease_file6::{LeaseImport6, LeaseRecord6, LeftOut6};
+use ops_api::lease_import::NO_POOL;
 use ops_api::leases6::LEASES6_PATH;
 use ops_api::tokens::Permission::Operate;
-use ops_config::number_of_vpn;
-use replication_ledger::{
-    Bind, BindingState, ClientKey, Globals, IaType, Identity6, ImportedLease, KeyRange, Layout,
-    LedgerView, REPLY_SECONDS, Timestamp, is_clear,
-};
-
-/// The lifetime of a lease without an end. No IPv6 promise is infinite.
-const LONGEST_SECONDS: u32 = u32::MAX - 1 - REPLY_SECONDS;
-const NO_POOL: &str = "the lease is not in any pool in network.toml, or its prefix length does \
-                       not match the pool's";
+use replication_ledger::{Bind, BindingState, KeyRange, Layout, LedgerView, is_clear};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -44,9 +36,7 @@ async fn post(
     check_len(records.len())?;
     let (now, mut leases) = (runtime::now(), Vec::new());
     for (number, record) in (1..).zip(&records) {
-        let read = api.backend.read(|view| {
-            values(record, view.globals()).map(|values| lease(record, values, view.globals(), now))
-        });
+        let read = api.backend.read(|view| record.to_lease(view.globals(), now));
         leases.push(read.map_err(|reason| ApiError::BadRequest {
             reason: format!("lease {number} `{}`: {reason}", record.prefix),
         })?);
@@ -62,43 +52,6 @@ async fn post(
     let left_out: Vec<LeftOut6> = left_out.collect();
     // The ledger does not count a lease that it had already and could not extend.
     Ok(Json(LeaseImport6 { imported: (len - left_out.len()) as u64, left_out }))
-}
-
-fn values(record: &LeaseRecord6, globals: &Globals) -> Result<LeaseValues6, String> {
-    let mut values = record.values().map_err(|mistakes| mistakes.join("; "))?;
-    let vpn = number_of_vpn(globals, record.vpn.as_deref().unwrap_or_default());
-    values.details.device.set_vpn(vpn.map_err(|error| format!("vpn: there is no {error}"))?);
-    Ok(values)
-}
-
-/// Returns the lease for the ledger, or the reason why it is left out.
-fn lease(
-    record: &LeaseRecord6,
-    LeaseValues6 { mut details, hardware, is_declined }: LeaseValues6,
-    globals: &Globals,
-    now: Timestamp,
-) -> Result<ImportedLease, &'static str> {
-    let seconds = |start: u64, end: Option<u64>| {
-        let span = end.and_then(|end| u32::try_from(end.saturating_sub(start)).ok());
-        span.unwrap_or(u32::MAX).min(LONGEST_SECONDS)
-    };
-    let (now, vpn, prefix) = (now.seconds(), details.vpn(), details.prefix);
-    let (left, cltt) = (seconds(now, record.expires), record.cltt.unwrap_or(now).min(now));
-    if left == 0 {
-        return Err("it is over");
-    }
-    let key = globals.spaces.key_of(vpn, prefix).ok_or(NO_POOL)?;
-    details.valid_seconds = seconds(cltt, record.expires);
-    details.preferred_seconds = seconds(cltt, record.preferred_until).min(details.valid_seconds);
-    let on_link = prefix.is_address().then_some(prefix.address).or(details.path().link_address());
-    let subnet = on_link.and_then(|address| globals.settings.ipv6.subnet_of(vpn, address));
-    details.device.set_link(subnet.map_or(details.link(), |subnet| subnet.prefix.address));
-    // [AV-S2] With another `identify_by`, the first renewal continues the lease by DUID and IAID.
-    let client = ClientKey::ipv6(IaType::of(prefix), Identity6::Duid(details.duid(), details.iaid));
-    // [AV-S5] The client counts from the old server's Reply.
-    let bind =
-        Bind { lease_seconds: left + REPLY_SECONDS, ..Bind::ipv6(key, client, hardware, details) };
-    Ok(ImportedLease { bind, seen_seconds_ago: seconds(cltt, Some(now)), is_declined })
 }
 
 /// Returns the reason why a lease is not in the ledger. `None` if it is there.
