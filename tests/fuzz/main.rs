@@ -16,6 +16,7 @@ static TARGET: LazyLock<fn(&[u8]) -> bool> = LazyLock::new(|| {
         replication_raft::fuzz::TARGETS,
         ops_config::fuzz::TARGETS,
         ops_kea::fuzz::TARGETS,
+        ops_replay::fuzz::TARGETS,
         ops::fuzz::TARGETS,
     ]
     .into_iter()

@@ -30,6 +30,17 @@ const OURS: &[(&str, &[&str])] = &[
             "server-wire",
         ],
     ),
+    (
+        "ops-replay",
+        &[
+            "ops-api",
+            "ops-config",
+            "replication-ledger",
+            "replication-member",
+            "server-rules",
+            "server-wire",
+        ],
+    ),
     ("ops-tables", &["ops-api", "ops-config"]),
     (
         "ops-import",
@@ -114,6 +125,7 @@ const OURS: &[(&str, &[&str])] = &[
             "ops-config",
             "ops-config-file",
             "ops-import",
+            "ops-replay",
             "ops-tables",
             "server-requestor",
             "server-link",
@@ -162,6 +174,8 @@ const FOREIGN: &[(&str, &[&str])] = &[
     ("openidconnect", &["ops-oidc"]),
     ("csv", &["ops-tables"]),
     ("quick-xml", &["ops-import"]),
+    ("pcap-file", &["ops-replay"]),
+    ("etherparse", &["ops-replay"]),
     ("indicatif", &["ops"]),
     ("sd-notify", &["ops", "ops-daemon", "server-relay"]),
     ("strsim", &["ops-config-file"]),
@@ -196,6 +210,7 @@ const PURE: &[(&str, &[&str])] = &[
     ("replication-member", &["serde"]),
     ("server-rules", &["serde", "thiserror"]),
     ("ops-status", &["serde", "serde_json"]),
+    ("ops-replay", &["etherparse", "jiff", "pcap-file", "serde", "thiserror"]),
 ];
 
 /// Normal dependencies, and all kinds together, by crate.

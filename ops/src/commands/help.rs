@@ -8,7 +8,7 @@ type Groups = [(&'static str, &'static [&'static str])];
 
 /// The top-level commands by task.
 const GROUPS: &Groups = &[
-    ("Setup", &["setup", "serve", "import", "demo"]),
+    ("Setup", &["setup", "serve", "import", "replay", "demo"]),
     ("Configuration", &["config", "subnet", "pool", "prefix-pool", "class", "option", "host"]),
     ("Operation", &["status", "cluster", "lease", "dns", "console", "token"]),
     ("Troubleshooting", &["why", "subscriber", "wait", "leasequery", "support"]),
@@ -29,9 +29,10 @@ const CLUSTER_GROUPS: &Groups = &[
 ];
 
 /// The arguments of each example, after the words of its command.
-const EXAMPLES: [(&str, &[&str]); 15] = [
+const EXAMPLES: [(&str, &[&str]); 16] = [
     ("setup", &["eth1", "eth1 --family all", "eth1 --join 192.0.2.1:6747"]),
     ("import isc-dhcpd", &["dhcpd.conf --leases dhcpd.leases --into site"]),
+    ("replay", &["old.pcap site", "old.pcap network.toml --hosts hosts.jsonl --output json"]),
     ("config apply", &["network.toml --check", "network.toml --message 'Add the lab'"]),
     (
         "subnet add",

@@ -18,6 +18,7 @@ mod network;
 mod old_names;
 mod pages;
 mod record_file;
+mod replay;
 mod serve;
 mod setup;
 mod status;
@@ -104,6 +105,8 @@ enum Command {
     /// Convert another DHCP server's configuration and leases
     #[command(subcommand)]
     Import(import::Command),
+    /// Compare Leasehold's replies with a packet capture of another DHCP server
+    Replay(replay::Arguments),
     /// Send leasequeries to DHCP servers
     Leasequery(Box<leasequery::Arguments>),
     /// Create a diagnostic archive for a bug report, without secrets
@@ -136,6 +139,8 @@ pub fn run() -> ExitCode {
     let is_backup = matches!(command, Command::Cluster(cluster::Command::Backup(_)));
     if !is_backup
         && !matches!(command, Command::Serve(_) | Command::Demo(_) | Command::Leasequery(_))
+        // Nor may a replay that has found faults.
+        && !matches!(command, Command::Replay(_))
     {
         end_with_closed_pipe();
     }
@@ -164,6 +169,7 @@ pub fn run() -> ExitCode {
         Command::Console(arguments) => console::run(&arguments),
         Command::Token(command) => token::run(command),
         Command::Import(command) => import::run(command),
+        Command::Replay(arguments) => replay::run(&arguments),
         Command::Leasequery(arguments) => {
             return leasequery::run(*arguments).unwrap_or_else(|error| failed(&error));
         }
@@ -289,6 +295,8 @@ mod tests {
         check("import isc-dhcpd dhcpd.conf --leases a --leases b --into site", Ok(()));
         check("import kea kea-dhcp4.conf kea-dhcp-ddns.conf --into site", Ok(()));
         check("import kea --into site", Err(ErrorKind::MissingRequiredArgument));
+        check("replay old.pcap site --leases a --leases b --output json --strict", Ok(()));
+        check("replay old.pcap", Err(ErrorKind::MissingRequiredArgument));
         check("lease burn", Err(ErrorKind::InvalidSubcommand));
     }
 }

@@ -181,6 +181,15 @@ impl SaveState {
 }
 
 impl Table {
+    /// Drops the history that the next image would write. Only for a table that is never saved.
+    pub fn discard_history(&mut self) {
+        let unsaved = &mut self.unsaved;
+        unsaved.events.clear();
+        unsaved.holdings.clear();
+        unsaved.host_revisions.clear();
+        unsaved.former_identifiers.clear();
+    }
+
     /// Returns how many records, DNS names and hosts changed since the last image began.
     pub(crate) fn changed_len(&self) -> usize {
         let UnsavedRecords { changed, names_changed, hosts_changed, .. } = &self.unsaved;

@@ -114,6 +114,11 @@ pub(crate) fn run(command: Command) -> Result<()> {
         counted(statements, "configuration statement"),
         counted(leases, "lease")
     );
+    let folder = arguments.into.display();
+    println!(
+        "Next: read review.txt, capture the old server's traffic with tcpdump, and run \
+         `leasehold replay CAPTURE {folder}`"
+    );
     Ok(())
 }
 

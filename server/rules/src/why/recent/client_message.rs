@@ -130,6 +130,16 @@ impl<F: Family> ClientMessage<F> {
         }
     }
 
+    /// Returns the sender, with its subnet and classes.
+    pub fn facts(&self) -> &ClientFacts<F> {
+        &self.facts
+    }
+
+    /// Returns the reason for its outcome. Empty if there is none.
+    pub fn reason(&self) -> &'static str {
+        self.reason
+    }
+
     /// A reply without a reason of its own keeps the one for an unused reservation.
     #[inline]
     pub(super) fn explain_reply(&mut self, reason: &'static str) {
