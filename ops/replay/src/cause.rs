@@ -49,8 +49,8 @@ causes! {
         "Look for a limit, a class restriction or a blocked client that network.toml lacks.";
     Ignored "ignored_before" Fault "Leasehold would serve a client that the old server ignored"
         "The client asked repeatedly, and the old server answered only other clients. Look for a \
-         limit, a class restriction or a blocked client that network.toml lacks. If the old server \
-         counted leases from before the capture, import with --leases and replay again.";
+         limit, a class restriction or a blocked client that network.toml lacks. The old server may \
+         also have counted leases that began before the capture and were not renewed in it.";
     NoNak "no_nak" Fault "Leasehold would not tell the client that its address is wrong"
         "The client would keep the address until its own timeout.";
     OtherSubnet "other_subnet" Fault "Address from another subnet"

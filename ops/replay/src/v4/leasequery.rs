@@ -42,13 +42,18 @@ impl<T: LedgerTable> Replay<T> {
     ) -> (Decision, Vec<Difference>) {
         let decision = self.server.decide4(case.request, case.delivery, true);
         let differences = match decode(decision.reply.as_ref()) {
-            Some(new) => self.compare_query_replies4(old, &new),
+            Some(new) => self.compare_query_replies4(case.request, old, &new),
             None => vec![Difference::new(Cause::Unserved, decision.reason, summary(old), NO_REPLY)],
         };
         (decision, differences)
     }
 
-    fn compare_query_replies4(&self, old: &Message<'_>, new: &Message<'_>) -> Vec<Difference> {
+    fn compare_query_replies4(
+        &self,
+        query: &Message<'_>,
+        old: &Message<'_>,
+        new: &Message<'_>,
+    ) -> Vec<Difference> {
         let (ledger, address) = (&self.server.ledger, VpnAddress::global(old.header.ciaddr));
         let is_certain = ledger.is_running_in_capture(address)
             && ledger.old_leases.get(&address).is_some_and(|lease| !lease.lacks_relay_data)
@@ -67,6 +72,7 @@ impl<T: LedgerTable> Replay<T> {
             let after = new.option(code);
             let cause = match after {
                 Some(after) if options::is_equivalent(code, before, after) => return None,
+                None if !options::is_requested(query, code) => return None,
                 None if code != OptionCode::RELAY_AGENT_INFORMATION => Cause::LeasequeryOption,
                 _ => cause,
             };

@@ -103,8 +103,16 @@ fn is_redundant(
         OptionCode::HOST_NAME | OptionCode::VENDOR_CLASS_IDENTIFIER => {
             sent.is_some_and(|sent| sent.eq_ignore_ascii_case(value))
         }
+        // The client has configured its address itself. Kea then omits the mask.
+        OptionCode::SUBNET_MASK => request.message_type() == Some(MessageType::Inform),
         _ => header_field(other, code) == Some(value),
     }
+}
+
+/// Without a list, a client requests everything.
+pub(super) fn is_requested(request: &Message<'_>, code: OptionCode) -> bool {
+    let mut list = request.parameter_request_list().peekable();
+    list.peek().is_none() || list.any(|requested| requested == code)
 }
 
 pub(super) fn compare(
@@ -118,10 +126,6 @@ pub(super) fn compare(
         differences.push(Difference::new(Cause::Option, name, type_name(old), type_name(new)));
     }
     differences.extend(dns_name::compare(old.client_fqdn(), new.client_fqdn()));
-    let is_requested = |code| {
-        let mut list = request.parameter_request_list().peekable();
-        list.peek().is_none() || list.any(|requested| requested == code)
-    };
     let codes = old.options().iter().chain(new.options().iter()).map(|(code, _)| code);
     for code in BTreeSet::from_iter(codes.filter(|code| !NOT_CONFIGURATION.contains(code))) {
         let values = (old.option(code), new.option(code));
@@ -130,7 +134,7 @@ pub(super) fn compare(
             (Some(_), Some(_)) => Cause::Option,
             (Some(value), None) if is_redundant(code, value, request, new) => continue,
             (None, Some(value)) if is_redundant(code, value, request, old) => continue,
-            _ if is_requested(code) => Cause::Option,
+            _ if is_requested(request, code) => Cause::Option,
             _ => Cause::UnrequestedOption,
         };
         let (old, new) = (text(code, values.0), text(code, values.1));
