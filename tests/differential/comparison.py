@@ -1,6 +1,6 @@
 """The fields in which two replies differ.
 
-Every field counts, except for what docs/operate/importers.md lists under "Differences after an import".
+Every field counts, except for what docs/operate/moving-in.md lists under "Differences after an import".
 """
 
 from dhcp_codec import add_options

@@ -47,13 +47,13 @@ trap finish EXIT
 
 step="make the clean tree"
 # Beside Debian's smallest system, the machines have what our pages and Ansible use.
-if [ ! -e "$tree/usr/bin/python3" ]; then
+if [ ! -e "$tree/usr/bin/tcpdump" ]; then
   rm -rf "$tree.new"
   mkdir -p "$tree.new"
   # The programs need the libraries of the release on which they were built.
   release=$(. /etc/os-release && echo "${VERSION_CODENAME:-}")
   mmdebstrap --variant=minbase --skip=cleanup/apt/lists \
-    --include=systemd,systemd-sysv,dbus,iproute2,libstdc++6,curl,openssl,jq,iputils-arping,isc-dhcp-server,python3-apt \
+    --include=systemd,systemd-sysv,dbus,iproute2,libstdc++6,curl,openssl,jq,iputils-arping,isc-dhcp-server,python3-apt,tcpdump \
     "$release" "$tree.new" http://deb.debian.org/debian >"$work/mmdebstrap.out" 2>&1
   # It has the name of this machine. Each container has its own.
   rm "$tree.new/etc/hostname"

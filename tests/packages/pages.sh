@@ -357,18 +357,26 @@ until_true has_mode a quorum
 # Old servers, and new ones beside them.
 cat >"$work/a/dhcpd.conf" <<'END'
 subnet 10.20.0.0 netmask 255.255.0.0 { range 10.20.1.0 10.20.1.255; }
+subnet 10.0.0.0 netmask 255.255.255.0 { range 10.0.0.10 10.0.0.99; option routers 10.0.0.1; default-lease-time 3600; }
 host modem-7 { hardware ethernet 00:16:3e:00:00:07; fixed-address 10.20.0.7; }
 END
 echo '{ "Dhcp4": { "subnet4": [ { "id": 1, "subnet": "10.20.0.0/16" } ] } }' >"$work/a/kea-dhcp4.conf"
 echo '{ "DhcpDdns": { } }' >"$work/a/kea-dhcp-ddns.conf"
-on a sh -c 'rm -r /root/site; cp /exchange/*.conf /root'
-page docs/operate/moving-in.md "1. Import the configuration" "ddns.conf --into site=ddns.conf --into kea"
+on a sh -c 'rm -r /root/site; cp /exchange/*.conf /exchange/dual/dhcpd.leases /exchange/dual/kea-leases4.csv /root'
+page docs/operate/moving-in.md "1. Import the configuration" "4.csv --into site=4.csv --into kea"
 cp ops/import/samples/dnsmasq/office.conf "$work/a/dnsmasq.conf"
 cp ops/import/samples/windows/office.xml "$work/a/dhcp.xml"
 on a sh -c 'cp /exchange/dnsmasq.conf /exchange/dhcp.xml /root; touch /root/dnsmasq.leases'
-page docs/operate/importers.md dnsmasq
-page docs/operate/importers.md "Windows Server"
+page docs/operate/moving-in.md dnsmasq
+page docs/operate/moving-in.md "Windows Server"
 shows "hosts.jsonl: 1 host"
+watch=3 page docs/operate/moving-in.md "2. Capture the old server's traffic"
+on a test -s /root/old.pcap
+# No old server runs here, so the capture of one client stands in for its traffic.
+cp tests/fuzz/corpus/capture/ethernet "$work/a/sample.pcap"
+on a sh -c 'tcpdump -r /exchange/sample.pcap -w - ip >/root/sample.pcap'
+page docs/operate/moving-in.md "3. Replay the capture" "old.pcap=sample.pcap"
+shows "2 DHCPv4 and 0 DHCPv6 replies"
 for each in a b c witness; do wipe $each; done
 for each in a:1 b:2 witness:3; do
   cat >"$work/${each%:*}/edit" <<END
@@ -381,7 +389,7 @@ cat >>"$work/witness/edit" <<'END'
 s/^role = .*/role = "witness"/
 /^\[dhcp\]/,/^\[peer\]/{ /^\[peer\]/!d }
 END
-at="a b witness" page docs/operate/moving-in.md "2. Start the new servers" "192.0.2.11=192.0.2.1"
+at="a b witness" page docs/operate/moving-in.md "4. Start the new servers" "192.0.2.11=192.0.2.1"
 run a "leasehold cluster token"
 run witness "leasehold cluster join --peer 192.0.2.1:6747"
 
@@ -395,8 +403,8 @@ END
 on a sh -c 'cd /root && mkdir a b && cp /exchange/dhcpd.leases a && cp /exchange/dhcpd.leases b'
 # The old server's address is a further one of dhcp-a.
 old=("192.0.2.1=192.0.2.11" "eth0=eth1")
-page docs/operate/moving-in.md "3. Cutover" "${old[@]}"
-page docs/operate/moving-in.md "4. Verify the migration"
+page docs/operate/moving-in.md "5. Cut over" "${old[@]}"
+page docs/operate/moving-in.md "6. Verify the migration"
 copy a /root/dhcpd.conf witness /etc/dhcp
 on witness mkdir -p /var/lib/kea
 at=witness page docs/operate/moving-in.md "Roll back to the old servers" "${old[@]}"
