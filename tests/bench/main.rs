@@ -29,6 +29,7 @@ mod page;
 mod parts;
 mod provenance;
 mod relaying;
+mod replay;
 mod report;
 mod restarts;
 mod routes;

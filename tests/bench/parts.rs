@@ -71,6 +71,8 @@ pub(crate) enum Part {
     Coverage,
     /// Time and added memory for reading all leases through the Kea API
     KeaApi,
+    /// Time and memory of `leasehold replay` for one and two million packets
+    Replay,
 }
 
 impl fmt::Display for Part {
@@ -96,7 +98,7 @@ impl Part {
             Part::SlowDisk | Part::Overload | Part::Routes | Part::Coverage => &[PAIR],
             Part::Restarts => &[PAIR, WITNESS],
             Part::RelayAgents => &[NULL_SERVER],
-            Part::SubnetChange | Part::KeaApi => &[SINGLE],
+            Part::SubnetChange | Part::KeaApi | Part::Replay => &[SINGLE],
             Part::Attacks => &[SINGLE, KEA, KEA_PAIR, ISC],
         }
     }
@@ -238,6 +240,10 @@ impl<'a> Bench<'a> {
             }
             Part::Coverage => out.extend(self.each(&cases, |_| coverage::measure())),
             Part::KeaApi => out.extend(self.each(&cases, |_| kea_api::measure(subnets, bindings))),
+            Part::Replay => {
+                let state = &self.options.state;
+                out.extend(self.each(&cases, |_| crate::replay::measure(state)));
+            }
             Part::Attacks => attacks::table(out, &self.attacks(&cases)),
         }
         let failures = &self.failures[earlier_failures..];

@@ -64,6 +64,7 @@ fn rounds(part: Part, options: &Options) -> String {
         | Part::Attacks
         | Part::Restarts
         | Part::Coverage
+        | Part::Replay
         | Part::KeaApi => "one run".to_owned(),
         Part::Failover | Part::Console | Part::Routes => rounds,
         Part::Idle => format!("{rounds} of {} s", (idle::STRETCH * options.duration).as_secs_f64()),
