@@ -1,11 +1,11 @@
 //! The `[[key]]` sections: computed values that identify subscribers.
 
-use crate::condition::Condition;
-use crate::limits::KEYS_MAX;
+use crate::condition::{Condition, Field};
 use crate::network::SectionWriter;
 use crate::report::FileLine;
 use crate::term::Term;
 use crate::v6::conditions;
+use ops_config::limits::KEYS_MAX;
 use serde_json::{Value, json};
 
 /// The longest name, with room for a number after it.
@@ -120,7 +120,7 @@ impl Key {
 
     /// True if it identifies a subscriber line, so that its hosts can have `transfer`.
     pub(crate) fn is_line(&self) -> bool {
-        let fields = ["relay.circuit-id", "relay.remote-id", "relay.subscriber-id"];
-        self.value.reads_only(&|field| fields.contains(&&field.name[..]))
+        let is_of_relay = |field: &Field| field.name.starts_with("relay.");
+        self.value.reads_only(&is_of_relay) && self.condition.reads_only(&is_of_relay)
     }
 }

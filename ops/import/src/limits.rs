@@ -11,9 +11,9 @@ pub const INCLUDE_DEPTH_MAX: usize = 16;
 /// The most levels of nested blocks, lists and expressions.
 pub const DEPTH_MAX: usize = 64;
 
-/// The most hardware addresses in the expression of a class. If there are more, they become hosts.
+/// The most subclasses in the expression of a class. If there are more, they become hosts.
 pub const CLASS_ADDRESSES_MAX: usize = 1000;
-/// The most classes that are made for the conditions and lease times of hosts, and for subclasses.
+/// The most classes that are made for the conditions and lease times of hosts.
 pub const GENERATED_CLASSES_MAX: usize = 128;
 /// The most values that one option of a subnet may have for different clients.
 pub const CASES_MAX: usize = 24;
@@ -28,6 +28,9 @@ pub const COMPARED_RANGES_MAX: usize = 16;
 pub const KEPT_CLASSES_MAX: usize = 64;
 /// The longest constant that an expression may produce, in octets.
 pub const CONSTANT_LEN_MAX: usize = 4096;
-pub(crate) const KEYS_MAX: usize = 8;
-pub(crate) const VALUE_OPERATIONS_MAX: usize = 64;
-pub(crate) const VALUE_DEPTH_MAX: usize = 8;
+/// The most classes for the settings of all dhcpd subclasses together.
+pub const SUBCLASS_CLASSES_MAX: usize = 160;
+/// The most variables of dhcpd.conf that replies may depend on.
+pub const VARIABLES_MAX: usize = 64;
+/// The most `case` labels of one `switch`.
+pub const SWITCH_LABELS_MAX: usize = 1024;

@@ -73,6 +73,9 @@ const FORMATS: &[(&[Atom], Repeat, &str, Format)] = &[
 ];
 
 impl ValueType {
+    /// A type whose format accepts any octets.
+    pub(crate) const OPAQUE: ValueType = ValueType { atoms: Vec::new(), repeat: Repeat::All };
+
     pub(crate) fn one(atom: Atom) -> ValueType {
         ValueType { atoms: vec![atom], repeat: Repeat::Nothing }
     }

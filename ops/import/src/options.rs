@@ -102,6 +102,12 @@ impl Definitions {
         is_needed
     }
 
+    /// Lets an option of the operator's own have any value.
+    pub(crate) fn remove_format(&mut self, code: u8) {
+        let own = self.0.iter_mut().filter(|own| (own.space, own.code) == (Space::Options, code));
+        own.for_each(|own| own.value_type = ValueType::OPAQUE);
+    }
+
     fn find(&self, space: Space, code: u8) -> Option<&Definition> {
         self.0.iter().find(|known| known.space == space && known.code == code)
     }
@@ -273,6 +279,17 @@ pub(crate) fn encode_sub_options(space: &SubOptions) -> Vec<u8> {
     let fitting = constants.filter(|(_, value)| value.len() <= PART_LEN_MAX);
     // The length is at most 255, so it fits.
     fitting.flat_map(|(code, value)| [&[*code, value.len() as u8], value].concat()).collect()
+}
+
+/// Splits a value into sub-options, if encoding them gives the same octets.
+pub(crate) fn decode_sub_options(octets: &[u8]) -> Option<SubOptions> {
+    let (mut table, mut rest) = (SubOptions::new(), octets);
+    while let [code @ 1..=254, len, tail @ ..] = rest {
+        let value;
+        (value, rest) = tail.split_at_checked(usize::from(*len))?;
+        table.insert(*code, value.to_vec().into());
+    }
+    (encode_sub_options(&table) == octets).then_some(table)
 }
 
 /// Returns the advice for an option that the server writes itself.

@@ -38,6 +38,12 @@ fn are_disjoint(one: &Condition, other: &Condition) -> bool {
             let taken: BTreeSet<Vec<u8>> = values.iter().map(compared).collect();
             !other_values.iter().any(|value| taken.contains(&compared(value)))
         }
+        (Condition::Value(_), Condition::Value(_)) => {
+            one.equality().zip(other.equality()).is_some_and(|((term, values), (same, others))| {
+                let taken: BTreeSet<Vec<u8>> = values.into_iter().collect();
+                term == same && !others.iter().any(|value| taken.contains(value))
+            })
+        }
         _ => false,
     }
 }

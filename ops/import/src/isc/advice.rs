@@ -23,9 +23,11 @@ const EVENT: &str = "Leasehold does not run statements or programs while it answ
     run a program whenever a lease starts, is released or expires, use `leasehold lease watch \
     --exec PROGRAM --cursor FILE`. The program reads each event as JSON from standard input. \
     Unlike `on commit`, it does not run for renewals.";
-const PROGRAM: &str = "Variables and executable statements are not supported. To set options for \
-    specific clients, use a [[class]]. To log leases, set `leases = true` in the `[log]` section \
-    of member.toml.";
+const PROGRAM: &str = "This statement is not supported. To set options for specific clients, use \
+    a [[class]].";
+pub(super) const LOG_MESSAGE: &str = "Leasehold does not write custom log messages. Replies to \
+    clients are not affected. To log every lease, set `leases = true` in the `[log]` section of \
+    member.toml.";
 const LDAP: &str = "Hosts and subnets stored in LDAP are not imported. To export them, set \
     `ldap-method static;` and `ldap-debug-file \"FILE\";` on the old server and restart dhcpd. In \
     a copy of dhcpd.conf, replace the `ldap-` statements with `include \"FILE\";`, and import it.";
@@ -87,13 +89,6 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     ("db-time-format", Unneeded, FILES),
     ("ddns-dual-stack-mixed-mode", Changed, DNS),
     ("ddns-guard-id-must-match", Changed, DNS),
-    (
-        "ddns-hostname",
-        Missing,
-        "Clients are now registered under the name in their host reservation, or else under the \
-         name that they send. To generate a name from the IP address when a client has none, set \
-         the `generated` key in `[clients.dns]`.",
-    ),
     ("ddns-local-address4", Missing, DNS_SOURCE),
     ("ddns-local-address6", Changed, DNS_SOURCE),
     ("ddns-other-guard-is-dynamic", Changed, DNS),
@@ -168,7 +163,7 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     ("limited-broadcast-address", Changed, "Leasehold always broadcasts to 255.255.255.255."),
     ("local-address", Changed, MEMBER),
     ("local-port", Changed, MEMBER),
-    ("log", Missing, PROGRAM),
+    ("log", Changed, LOG_MESSAGE),
     ("log-facility", Unneeded, LOG),
     (
         "log-threshold-high",
@@ -219,15 +214,8 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     ("server-duid", Unneeded, IPV6),
     ("server-id-check", Changed, ALWAYS),
     ("server-identifier", Missing, "Set `server_id` in member.toml to this address."),
-    ("set", Missing, PROGRAM),
     ("stash-agent-options", Changed, ALWAYS),
     ("subnet6", Missing, IPV6),
-    (
-        "switch",
-        Missing,
-        "`switch` statements are not imported. Add a [[when]] section for each `case`.",
-    ),
-    ("unset", Missing, PROGRAM),
     (
         "update-conflict-detection",
         Changed,

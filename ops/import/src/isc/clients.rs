@@ -4,21 +4,18 @@
 //! unknown to `deny unknown-clients` of a subnet, but known to a pool and to `if known`.
 
 use super::Importer;
-use super::hosts::HostDraft;
+use super::hosts::{HostDraft, Origin, OwnPool};
 use super::levels::Resolver;
 use super::scope::{BlockIndex, GLOBAL, Guarded, Values, guarded};
 use super::verdict::{Verdicts, verdict};
 use crate::condition::Condition;
 use crate::hosts::{Host, HostKey, KeyKind};
 use crate::network::{Class, Subnet};
-use crate::options::OptionSetting;
-use crate::parameters::Parameters;
 use crate::prefix::Prefix;
-use crate::report::{FileLine, Weight};
+use crate::report::FileLine;
+use crate::subscribers::differences::MOVED_POOL;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
-
-const HOST_NAME: u8 = 12;
 
 /// The clients of each subnet that get no answer.
 type Refused = Vec<Rc<Condition>>;
@@ -54,7 +51,21 @@ impl Importer<'_> {
         }
         let roams_by_mac = uses.iter().any(|(key, (_, roams))| key.0 == KeyKind::Mac && *roams);
         let (mut hosts, mut exceptions) = (Vec::with_capacity(drafts.len()), Exceptions::default());
-        for draft in drafts {
+        for mut draft in drafts {
+            if let Origin::Class(pools) = std::mem::replace(&mut draft.origin, Origin::Declared) {
+                // Its client has a fixed address on another link.
+                if draft.host.is_known && refuses_unknown {
+                    let class = self.exception(
+                        &mut exceptions.elsewhere,
+                        "fixed-elsewhere",
+                        &draft.host.place,
+                    );
+                    draft.host.classes.insert(class);
+                }
+                let exceptions = refuses_some.then_some(&mut exceptions);
+                hosts.append(&mut self.resolve_member(&draft, pools, resolver, exceptions));
+                continue;
+            }
             let subnet_of = |ip| {
                 let whole = Prefix::new(ip, 32)?;
                 subnets.range(..=whole).rev().take(32).find(|(prefix, _)| prefix.contains(ip))
@@ -133,20 +144,41 @@ impl Importer<'_> {
             }
         }
         self.refuse(booting, unknown, &exceptions);
-        for (place, shown) in
-            self.hosts_of_classes.iter().filter(|_| self.uses_known || refuses_unknown)
-        {
-            let advice = "This class lists too many clients for one expression, so they were \
-                imported as host reservations. As a result, they now count as `known` clients. To \
-                treat them as unknown, append `and not member \"CLASS\"` to each expression that \
-                uses `known`, replacing CLASS with the name of this class.";
-            self.report.changed(place, shown, advice);
+        hosts
+    }
+
+    /// Returns the host that stands for a class, and another for each of its pools with settings.
+    fn resolve_member(
+        &mut self,
+        draft: &HostDraft,
+        pools: Vec<OwnPool>,
+        resolver: &Resolver<'_>,
+        mut exceptions: Option<&mut Exceptions>,
+    ) -> Vec<Host> {
+        let mut hosts = vec![self.resolve_host(draft, None, resolver, exceptions.as_deref_mut())];
+        for pool in pools {
+            let OwnPool::Ipv4 { subnet: (prefix, block), address, mut steps } = pool else {
+                continue;
+            };
+            if steps.is_empty() {
+                hosts[0].addresses.insert(address);
+                continue;
+            }
+            self.report.changed(&steps[0].place, &format!("pool {address}"), MOVED_POOL);
+            steps.extend_from_slice(&draft.steps);
+            let host =
+                Host { subnet: Some(prefix), addresses: [address].into(), ..draft.host.clone() };
+            let local = HostDraft { host, outer: GLOBAL, steps, origin: Origin::Declared };
+            hosts.push(self.resolve_host(&local, Some(block), resolver, exceptions.as_deref_mut()));
+        }
+        if hosts.len() > 1 && hosts[0].classes.is_empty() && !hosts[0].has_settings() {
+            hosts.remove(0);
         }
         hosts
     }
 
     /// Returns all hosts. Those that a class lists join the hosts that were declared.
-    fn with_members(&mut self) -> Vec<HostDraft> {
+    pub(super) fn with_members(&mut self) -> Vec<HostDraft> {
         let (mut drafts, members) =
             (std::mem::take(&mut self.hosts), std::mem::take(&mut self.members));
         let mut by_key: BTreeMap<HostKey, Vec<usize>> = BTreeMap::new();
@@ -157,15 +189,21 @@ impl Importer<'_> {
                 .iter()
                 .for_each(|key| by_key.entry(key.clone()).or_default().push(position));
         }
-        for member in members {
+        for mut member in members {
             let Some(key) = member.host.keys.first() else { continue };
             let known = by_key.entry(key.clone()).or_default();
             for position in known.iter() {
                 let draft = &mut drafts[*position];
                 draft.host.classes.extend(member.host.classes.iter().cloned());
                 draft.steps.splice(..0, member.steps.iter().cloned());
+                if let (Origin::Class(pools), Origin::Class(more)) =
+                    (&mut draft.origin, &mut member.origin)
+                {
+                    pools.append(more);
+                }
             }
             if known.iter().all(|position| !drafts[*position].host.addresses.is_empty()) {
+                member.host.is_known = !known.is_empty();
                 known.push(drafts.len());
                 drafts.push(member);
             }
@@ -203,11 +241,16 @@ impl Importer<'_> {
             }
         };
         let mut parameters = resolver.plain(&steps);
-        let all = || {
+        let is_member = |test: &Condition| {
+            matches!(test, Condition::Member(name) if host.classes.contains(name))
+                .then_some(Condition::ALWAYS)
+        };
+        let all = |target| {
             let mut all = match subnet {
-                Some(subnet) => resolver.for_lease(subnet, None)?,
-                None => resolver.for_any_lease(),
+                Some(subnet) => resolver.for_lease(target, subnet, None)?,
+                None => resolver.of_any_lease.get(&target)?.clone()?,
             };
+            all.iter_mut().for_each(|step| step.0 = step.0.rewritten(&is_member));
             all.extend(steps.iter().cloned());
             Some(all)
         };
@@ -216,17 +259,13 @@ impl Importer<'_> {
             && steps.iter().any(|step| resolver.is_composed(&step.1.values))
             && resolver.composes_within_links()
         {
-            let advice = "This host overrides only some sub-options of a vendor option. The \
-                importer copied the remaining sub-options into the host reservation, so their \
-                values no longer vary by pool or subnet. Check the option's value in hosts.jsonl.";
+            let advice = "This host sets only a part of a value, such as a sub-option or a \
+                variable. The importer copied the rest into the host reservation, so it no longer \
+                varies by pool or subnet. Check the value in hosts.jsonl.";
             self.report.changed(&host.place, &shown, advice);
         }
         let outer = resolver.name_steps.steps(&of_lease);
-        self.name(
-            &mut host,
-            &mut parameters,
-            outer.iter().chain(&steps).map(|step| &step.1.values),
-        );
+        self.name_host(&mut host, &mut parameters, outer.iter().chain(&steps));
         self.generated.for_host(&mut host, parameters, &mut self.report);
 
         let denied = verdict(&steps, |values| values.denies_booting);
@@ -244,37 +283,6 @@ impl Importer<'_> {
             host.classes.insert(self.exception(&mut exceptions.may_boot, "may-boot", &host.place));
         }
         host
-    }
-
-    /// Gives a host its name, from the values of all blocks in their order.
-    fn name<'v>(
-        &mut self,
-        host: &mut Host,
-        parameters: &mut Parameters,
-        values: impl DoubleEndedIterator<Item = &'v Values> + Clone,
-    ) {
-        let last = || values.clone().rev();
-        let is_declared = last().find_map(|values| values.gives_host_names) == Some(true);
-        let of_group = || last().find_map(|values| values.host_name.clone());
-        let declared = || Some(host.name.clone()).filter(|name| is_declared && !name.is_empty());
-        host.host_name = host.host_name.take().or_else(of_group).or_else(declared);
-        let dns_name = last().find_map(|values| values.dns_name.as_ref());
-        self.check_host_records(host, dns_name.is_some());
-        match (&host.host_name, dns_name) {
-            (None, Some(name)) => {
-                host.host_name = Some(name.clone());
-                parameters.options.insert(HOST_NAME, OptionSetting::NEVER);
-            }
-            (Some(sent), Some(name)) if sent.split('.').next() != name.split('.').next() => {
-                let advice = "This host has different names for option 12 and DDNS, but \
-                    Leasehold uses the same host name for both. The option 12 name was imported. \
-                    To use the DDNS name instead, change `hostname` in hosts.jsonl.";
-                let weight =
-                    if self.updates_dns.is_some() { Weight::Missing } else { Weight::Changed };
-                self.report.add(weight, &host.place, &format!("ddns-hostname \"{name}\""), advice);
-            }
-            _ => {}
-        }
     }
 
     fn exception(&mut self, class: &mut Option<String>, wanted: &str, place: &FileLine) -> String {

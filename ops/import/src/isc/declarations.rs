@@ -34,6 +34,10 @@ impl Importer<'_> {
     }
 
     fn declaration(&mut self, statement: &Statement<'_>, around: &Around) {
+        self.in_declaration(|importer| importer.declare(statement, around));
+    }
+
+    fn declare(&mut self, statement: &Statement<'_>, around: &Around) {
         let (word, body) = (statement.word(0), statement.block.as_deref().unwrap_or_default());
         if let Some(comment) = statement.comment.as_deref().filter(|_| word != "host") {
             self.network.comments.insert(statement.place.clone(), comment.to_owned());

@@ -35,6 +35,7 @@ pub(super) fn is_built_in(space: &str) -> bool {
 pub(super) struct Encapsulation {
     /// The options that contain each space. The list is empty if all of them were redefined.
     carriers: BTreeMap<String, Vec<OptionId>>,
+    in_option_125: Option<String>,
     /// True if `parse-vendor-option` decodes option 43 after the classes are assigned.
     parses_vendor_option: bool,
 }
@@ -103,6 +104,8 @@ impl Encapsulation {
         scan.visit(statements);
         let other_family = if is_ipv6 { [DHCP, ENTERPRISES] } else { [DHCP6, ENTERPRISES6] };
         scan.contents.retain(|(outer, _), _| !other_family.contains(&&outer[..]));
+        let in_option_125 =
+            scan.contents.get(&(DHCP.to_owned(), 125)).map(|(space, _)| space.clone());
         let mut carriers: BTreeMap<String, Vec<OptionId>> =
             scan.encapsulated.into_iter().map(|space| (space, Vec::new())).collect();
         for (id, (inner, place)) in scan.contents {
@@ -116,7 +119,7 @@ impl Encapsulation {
             }
             options.push(id);
         }
-        Encapsulation { carriers, parses_vendor_option: scan.parses_vendor_option }
+        Encapsulation { carriers, in_option_125, parses_vendor_option: scan.parses_vendor_option }
     }
 }
 
@@ -158,6 +161,13 @@ impl OptionNames {
     pub(super) fn has_usual_widths(&self, space: &str) -> bool {
         let width = if self.is_ipv6 { 2 } else { 1 };
         self.widths.get(space).copied().unwrap_or_default() == Widths { code: width, length: width }
+    }
+
+    /// Returns the space of option 125, if its codes are enterprise numbers.
+    pub(super) fn enterprise_space(&self) -> Option<&str> {
+        let space = self.encapsulation.in_option_125.as_deref()?;
+        let widths = self.widths.get(space);
+        widths.map_or(space == ENTERPRISES, |own| *own == Widths::ENTERPRISES).then_some(space)
     }
 
     fn only_carrier(&self, space: &str) -> Option<(&str, u32)> {

@@ -6,8 +6,13 @@ use super::omapi;
 use super::options::{AGENT, given};
 use super::scope::{BlockIndex, Level, Step, Values};
 use super::statement::Statement;
+use super::variables::{FIXED_HOST, HOST, HOST_NAME};
+use crate::condition::Condition;
 use crate::hosts::{Host, KeyKind};
 use crate::option_type::{Given, hexadecimal};
+use crate::prefix::Prefix;
+use replication_ledger::Prefix6;
+use std::net::Ipv4Addr;
 
 /// A host whose settings are not resolved yet, because they depend on all subnets.
 pub(super) struct HostDraft {
@@ -15,8 +20,21 @@ pub(super) struct HostDraft {
     /// The block around it.
     pub(super) outer: BlockIndex,
     pub(super) steps: Vec<Step>,
-    /// True if `dhcpd -6` applies it on no link, because its address is an IPv4 address.
-    pub(super) is_ipv4_only: bool,
+    pub(super) origin: Origin,
+}
+
+pub(super) enum Origin {
+    Declared,
+    /// `dhcpd -6` applies it on no link, because its address is an IPv4 address.
+    Ipv4Only,
+    /// It stands for a subclass, or for a class with these pools.
+    Class(Vec<OwnPool>),
+}
+
+/// A pool of one lease for one subscriber.
+pub(super) enum OwnPool {
+    Ipv4 { subnet: (Prefix, BlockIndex), address: Ipv4Addr, steps: Vec<Step> },
+    Ipv6 { subnet: Prefix6, lease: Prefix6 },
 }
 
 impl Importer<'_> {
@@ -54,6 +72,7 @@ impl Importer<'_> {
             host.host_name = values.host_name.take().or(host.host_name);
         }
         steps.retain(|step| step.values != Values::default());
+        steps.extend(self.name_step(&host));
         steps.shrink_to_fit();
         if host.keys.is_empty() && !is_deleted {
             let advice = "This host has no MAC address and no client identifier. Add it manually.";
@@ -66,7 +85,8 @@ impl Importer<'_> {
         let is_ipv4_only = self.names.is_ipv6
             && body.iter().any(|part| part.word(0) == "fixed-address")
             && !host.ipv6.iter().flat_map(|it| &it.leases).any(|lease| lease.is_address());
-        let draft = HostDraft { host, outer, steps, is_ipv4_only };
+        let origin = if is_ipv4_only { Origin::Ipv4Only } else { Origin::Declared };
+        let draft = HostDraft { host, outer, steps, origin };
         match self.host_of.get(&name) {
             Some(position) => self.hosts[*position] = draft,
             None => {
@@ -74,6 +94,19 @@ impl Importer<'_> {
                 self.hosts.push(draft);
             }
         }
+    }
+
+    /// Returns a step that provides `host-decl-name`, if a reply may depend on it.
+    fn name_step(&self, host: &Host) -> Option<Step> {
+        let reads_option =
+            self.variables.config_options.iter().any(|name| HOST_NAME.ends_with(name));
+        if self.names.is_ipv6 || !self.variables.uses_host && !reads_option {
+            return None;
+        }
+        let names = [HOST].into_iter().chain((!host.addresses.is_empty()).then_some(FIXED_HOST));
+        let variables = names.map(|name| (name.to_owned(), host.name[..].into())).collect();
+        let values = Values { variables, ..Values::default() };
+        Some(Step { place: host.place.clone(), condition: Condition::ALWAYS, values })
     }
 
     fn client_identifier(&mut self, part: &Statement<'_>, host: &mut Host) {

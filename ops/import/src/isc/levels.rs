@@ -6,17 +6,18 @@
 //! that subnet to its clients everywhere.
 
 use super::Importer;
+use super::composition::{Composition, Target};
 use super::scope::{BlockIndex, Blocks, GLOBAL, Guarded, Level, Step, StepIndex, Values, guarded};
 use crate::condition::Condition;
-use crate::network::{Class, Subnet};
-use crate::parameters::Parameters;
+use crate::network::Subnet;
+use crate::parameters::{Parameters, When};
 use crate::report::{FileLine, ImportReport};
 use ops_config::limits::EXPRESSION_QUESTIONS_MAX;
 use std::collections::{BTreeMap, BTreeSet};
 
-const TOO_MANY_CASES: &str = "This option could not be imported, because it has too many \
-    different values for different clients. Set the option's complete value in each [[class]] \
-    that needs the option.";
+const TOO_MANY_CASES: &str = "This setting could not be imported, because it has too many \
+    different values for different clients, or a value that is too complex. Set its complete value \
+    in each [[class]] that needs it.";
 pub(super) const INHERITED: &str = "This class or host is declared inside a subnet or pool, or \
     in a block that contains subnets. In dhcpd, matching clients inherited the options of the \
     enclosing block, and its lease times, even if their address came from a different one. These \
@@ -27,16 +28,17 @@ pub(super) const INHERITED: &str = "This class or host is declared inside a subn
 pub(super) struct Resolver<'i> {
     pub(super) blocks: &'i Blocks,
     names: &'i super::options::OptionNames,
-    /// The codes of the options that are put together from spaces.
-    composed: BTreeSet<u8>,
+    composition: &'i Composition,
+    /// The settings that are put together, each with the steps that contribute to it.
+    composed: BTreeMap<Target, StepIndex<'i>>,
+    /// The result of [`Resolver::for_any_lease`] for each of them.
+    pub(super) of_any_lease: BTreeMap<Target, Option<Vec<Guarded<'i>>>>,
     /// For each block with subnets inside, the condition that a lease is in none of them.
     outside: BTreeMap<BlockIndex, Condition>,
     /// The blocks that have only a part of a link inside.
     within_link: BTreeSet<BlockIndex>,
     /// The blocks that have a say in an option that is put together.
     composing: Vec<BlockIndex>,
-    /// The steps that contribute to a composed option.
-    lease_steps: StepIndex<'i>,
     ping_steps: StepIndex<'i>,
     pub(super) name_steps: StepIndex<'i>,
     /// The steps of all classes, in the order in which they run.
@@ -46,7 +48,7 @@ pub(super) struct Resolver<'i> {
 impl<'i> Resolver<'i> {
     pub(super) fn new(
         blocks: &'i Blocks,
-        names: &'i super::options::OptionNames,
+        (names, composition): (&'i super::options::OptionNames, &'i Composition),
         subnets: impl Iterator<Item = (&'i Subnet, BlockIndex)>,
     ) -> Resolver<'i> {
         let mut inside: BTreeMap<BlockIndex, Vec<&Subnet>> = BTreeMap::new();
@@ -63,13 +65,16 @@ impl<'i> Resolver<'i> {
             false => (block, Condition::on_links(subnets.into_iter().map(Subnet::link)).not()),
         });
         let outside = outside.chain([(GLOBAL, Condition::NEVER)]).collect();
-        let composed = names.composed();
-        let composes = |values: &Values| composed.iter().any(|code| values.bear_on(*code));
+        let index =
+            |target| StepIndex::new(blocks, |values| composition.depends_on(target, values));
+        let composed: BTreeMap<_, _> =
+            composition.targets().into_iter().map(|target| (target, index(target))).collect();
         Resolver {
             composing: (0..blocks.0.len())
-                .filter(|at| blocks.0[*at].steps.iter().any(|step| composes(&step.values)))
+                .filter(|at| composed.values().any(|steps| steps.count(&[*at]) > 0))
                 .collect(),
-            lease_steps: StepIndex::new(blocks, composes),
+            composition,
+            of_any_lease: BTreeMap::new(),
             ping_steps: StepIndex::new(blocks, Values::sets_ping),
             name_steps: StepIndex::new(blocks, Values::sets_name),
             blocks,
@@ -106,7 +111,14 @@ impl<'i> Resolver<'i> {
     pub(super) fn plain(&self, steps: &[Guarded<'_>]) -> Parameters {
         Parameters::of_steps(steps.iter().map(|step| {
             let mut when = step.when();
-            when.parameters.options.retain(|code, _| !self.composed.contains(code));
+            for target in self.composed.keys() {
+                match target {
+                    Target::Option(code) => _ = when.parameters.options.remove(code),
+                    Target::Boot(_) => {
+                        when.parameters.boot = when.parameters.boot.beside(&target.alone(None).boot)
+                    }
+                }
+            }
             when
         }))
     }
@@ -117,56 +129,77 @@ impl<'i> Resolver<'i> {
         &self,
         level: &mut Parameters,
         own: &[Guarded<'_>],
-        (all, has_outer): (&dyn Fn() -> Option<Vec<Guarded<'s>>>, bool),
+        (all, has_outer): (&dyn Fn(Target) -> Option<Vec<Guarded<'s>>>, bool),
         report: &mut ImportReport,
     ) {
-        for code in self.composed.iter().copied() {
-            let bears = |step: &Guarded<'_>| step.1.values.bear_on(code);
+        for target in self.composed.keys().copied() {
+            let bears = |step: &Guarded<'_>| self.composition.depends_on(target, &step.1.values);
             let Some(Guarded(_, Step { place, .. })) = own.iter().find(|step| bears(step)) else {
                 continue;
             };
-            let Some(mut all) = all() else {
-                report.missing(place, &format!("option {code}"), TOO_MANY_CASES);
+            let compose =
+                |steps: &[Guarded<'_>]| self.composition.compose(target, self.names, steps);
+            let mut all = all(target);
+            all.iter_mut().for_each(|all| all.retain(bears));
+            let Some((cases, mut others)) = all.as_deref().and_then(compose).zip(all) else {
+                report.missing(place, &target.to_string(), TOO_MANY_CASES);
                 continue;
             };
-            all.retain(bears);
-            // These steps may be about another option.
-            let others = all.iter().filter(|step| !own.iter().any(|it| std::ptr::eq(it.1, step.1)));
-            let others: Vec<Guarded<'_>> = others.cloned().collect();
-            match self.names.compose(code, &all) {
-                None => report.missing(place, &format!("option {code}"), TOO_MANY_CASES),
-                same if same == self.names.compose(code, &others) => {}
-                Some(cases) => level.set_cases(code, cases, has_outer, place),
+            // These steps may be about another setting.
+            others.retain(|step| !own.iter().any(|mine| std::ptr::eq(mine.1, step.1)));
+            if compose(&others).as_ref() == Some(&cases) {
+                continue;
+            }
+            for (condition, value) in cases {
+                if condition != Condition::ALWAYS {
+                    level.when.push(When {
+                        place: place.clone(),
+                        condition,
+                        parameters: target.alone(value),
+                    });
+                } else if has_outer || value.is_some() {
+                    *level = level.within(&target.alone(value));
+                }
             }
         }
     }
 
-    /// Returns the steps that decide composed options for a lease of this subnet and pool, up to
+    /// Returns the steps that decide a composed setting for a lease of this subnet and pool, up to
     /// those of its host. `None` if there are more than one expression can distinguish.
     pub(super) fn for_lease(
         &self,
+        target: Target,
         subnet: BlockIndex,
         pool: Option<BlockIndex>,
     ) -> Option<Vec<Guarded<'i>>> {
-        let mut chain = self.blocks.chain(subnet);
+        let (mut chain, index) = (self.blocks.chain(subnet), self.composed.get(&target)?);
         chain.extend(pool);
-        if self.lease_steps.count(&chain) > EXPRESSION_QUESTIONS_MAX {
-            return None;
-        }
-        let mut steps = self.lease_steps.steps(&chain);
-        steps.extend(self.of_classes.iter().cloned());
-        Some(steps)
+        let steps =
+            (index.count(&chain) <= EXPRESSION_QUESTIONS_MAX).then(|| index.steps(&chain))?;
+        self.with_classes(target, steps)
     }
 
-    /// Returns the steps that put options together for a lease of any subnet. Those of a block run
-    /// on the links inside it.
-    pub(super) fn for_any_lease(&self) -> Vec<Guarded<'i>> {
-        let blocks = self
-            .composing
-            .iter()
-            .filter_map(|at| Some((&self.blocks.0[*at].steps, self.outside.get(at)?)));
-        let steps = blocks.flat_map(|(steps, outside)| guarded(steps, outside.clone().not()));
-        steps.chain(self.of_classes.iter().cloned()).collect()
+    /// Like [`Resolver::for_lease`] for a lease of any subnet. The steps of a block run on the links
+    /// inside it.
+    fn for_any_lease(&self, target: Target) -> Option<Vec<Guarded<'i>>> {
+        let (index, mut steps) = (self.composed.get(&target)?, Vec::new());
+        for (block, outside) in &self.outside {
+            let within = |Guarded(own, step)| Guarded(outside.clone().not().and(own), step);
+            steps.extend(index.steps(&[*block]).into_iter().map(within));
+        }
+        self.with_classes(target, steps)
+    }
+
+    fn with_classes(
+        &self,
+        target: Target,
+        mut steps: Vec<Guarded<'i>>,
+    ) -> Option<Vec<Guarded<'i>>> {
+        let bears = |step: &&Guarded<'_>| self.composition.depends_on(target, &step.1.values);
+        steps.extend(
+            self.of_classes.iter().filter(bears).take(EXPRESSION_QUESTIONS_MAX + 1).cloned(),
+        );
+        (steps.len() <= EXPRESSION_QUESTIONS_MAX).then_some(steps)
     }
 
     /// True if a pool or a part of a link has a say in an option that is put together.
@@ -176,7 +209,7 @@ impl<'i> Resolver<'i> {
 
     /// True if these values have a say in an option that is put together.
     pub(super) fn is_composed(&self, values: &Values) -> bool {
-        self.composed.iter().any(|code| values.bear_on(*code))
+        self.composed.keys().any(|target| self.composition.depends_on(*target, values))
     }
 
     fn is_partial(&self, block: BlockIndex) -> bool {
@@ -202,7 +235,7 @@ impl<'i> Resolver<'i> {
         self.compose(
             &mut level,
             &steps,
-            (&|| self.for_lease(subnet, pool), subnet != GLOBAL),
+            (&|target| self.for_lease(target, subnet, pool), subnet != GLOBAL),
             report,
         );
         level
@@ -223,21 +256,16 @@ impl<'i> Resolver<'i> {
 impl Importer<'_> {
     /// Gives all levels, classes and hosts their settings.
     pub(super) fn resolve(&mut self) -> Vec<crate::hosts::Host> {
-        let mut drafts = self.take_classes();
-        let limits = self.lease_limits(&drafts);
-        let mut classes = Vec::new();
-        for (draft, rules) in drafts.iter_mut().zip(limits) {
-            let condition = self.membership(draft);
-            classes
-                .push(Class { rules, ..Class::new(draft.name.clone(), &draft.place, condition) });
-        }
+        let (drafts, classes): (Vec<_>, Vec<_>) = self.resolve_classes().into_iter().unzip();
         let (blocks, names) = (
             std::mem::replace(&mut self.blocks, Blocks(Vec::new())),
             std::mem::take(&mut self.names),
         );
         let shapes: Vec<Subnet> = self.network.subnets.iter().map(Subnet::shape).collect();
         let subnet_blocks = self.subnet_blocks.iter().map(|(block, _)| *block);
-        let mut resolver = Resolver::new(&blocks, &names, shapes.iter().zip(subnet_blocks));
+        let composition = std::mem::take(&mut self.composition);
+        let mut resolver =
+            Resolver::new(&blocks, (&names, &composition), shapes.iter().zip(subnet_blocks));
         let mut of_classes = Vec::new();
         for (class, draft) in classes.into_iter().zip(&drafts) {
             let named = (&draft.place, &draft.shown[..]);
@@ -258,6 +286,9 @@ impl Importer<'_> {
                 step.values.sets_access() || resolver.is_composed(&step.values)
             })
             .collect();
+        let targets = resolver.composed.keys();
+        resolver.of_any_lease =
+            targets.map(|target| (*target, resolver.for_any_lease(*target))).collect();
         self.resolve_levels(&resolver);
         self.resolve_hosts(&resolver)
     }
@@ -295,9 +326,13 @@ mod tests {
         steps[1].values.denies_booting = Some(true);
         steps[2].values.gives_host_names = Some(true);
         let blocks = Blocks(vec![Block { level: Level::Global, outer: None, steps }]);
-        let names = Default::default();
-        let resolver = Resolver::new(&blocks, &names, std::iter::empty());
-        assert_eq!(resolver.for_lease(GLOBAL, None).map(|steps| steps.len()), Some(0));
+        let (names, mut composition) = (Default::default(), Composition::default());
+        composition.forced.insert(26);
+        let resolver = Resolver::new(&blocks, (&names, &composition), std::iter::empty());
+        assert_eq!(
+            resolver.for_lease(Target::Option(26), GLOBAL, None).map(|steps| steps.len()),
+            Some(0)
+        );
         assert_eq!(resolver.name_steps.steps(&[GLOBAL]).len(), 1);
     }
 }

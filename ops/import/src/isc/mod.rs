@@ -7,6 +7,8 @@
 mod advice;
 mod classes;
 mod clients;
+mod composition;
+mod computed;
 mod declarations;
 mod dns;
 mod dns_names;
@@ -18,7 +20,9 @@ mod lease_limits;
 mod leases;
 mod levels;
 mod lexer;
+mod members;
 mod omapi;
+mod operand;
 mod options;
 mod parameter;
 mod pattern;
@@ -27,29 +31,36 @@ mod spaces;
 mod statement;
 mod steps;
 mod subnets;
+mod subscribers;
+mod switch;
 mod v6;
+mod variables;
 mod verdict;
 
+use crate::condition::Condition;
 use crate::generated_classes::GeneratedClasses;
 use crate::hosts::Host;
 use crate::leases::Leases;
 use crate::network::Network;
-use crate::options::{Definition, OptionSetting, Space};
+use crate::options::{Definition, OptionSetting};
 use crate::prefix::Prefix;
 use crate::report::{FileLine, ImportReport};
 use crate::sources::Sources;
 use crate::{Import, ImportError};
 use classes::ClassDraft;
+use composition::Composition;
 use declarations::Around;
 use dns_names::NameFindings;
 use encapsulation::Encapsulation;
 use files::ConfigFiles;
 use hosts::HostDraft;
-use options::{Carrier, KnownOption, OptionNames};
+use options::{KnownOption, OptionNames};
 use scope::{Block, BlockIndex, Blocks, Level};
+use spaces::SpaceValue;
 use statement::Statement;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
+use variables::Variables;
 
 /// The lease times of a dhcpd.conf that has none.
 const DEFAULT_SECONDS: u32 = 43_200;
@@ -86,6 +97,7 @@ pub(crate) fn import(
     if let Some(config) = config6 {
         let mut importer = Importer::new(sources, report);
         importer.names.is_ipv6 = true;
+        importer.network.keys = network.keys.clone();
         importer.read(config)?;
         importer.block(&stored6, &Around::default());
         let mut network6 = importer.finish6(config);
@@ -139,10 +151,16 @@ struct Importer<'s> {
     group_of: BTreeMap<String, BlockIndex>,
     ipv6: v6::Declared6,
     hosts: Vec<HostDraft>,
-    /// The hosts that stand for subclasses.
+    /// The hosts that stand for subclasses and for classes per subscriber.
     members: Vec<HostDraft>,
-    /// The declarations of their classes.
-    hosts_of_classes: Vec<(FileLine, String)>,
+    /// The number of classes that the settings of subclasses need.
+    subclass_classes: usize,
+    /// The test for hosts with a fixed address, once a limit needs it.
+    fixed_class: Option<Condition>,
+    variables: Variables,
+    composition: Composition,
+    /// The space and code of each option that needs a definition without a format.
+    unformatted: BTreeSet<(String, u32)>,
     classes: Vec<ClassDraft>,
     /// Classes by their names.
     class_of: BTreeMap<String, usize>,
@@ -151,8 +169,7 @@ struct Importer<'s> {
     host_of: BTreeMap<String, usize>,
     /// Definitions of options in spaces: name, option, place, statement.
     defined: Vec<(String, KnownOption, FileLine, String)>,
-    /// Values in spaces: space, place, statement.
-    in_spaces: Vec<(String, FileLine, String)>,
+    in_spaces: Vec<SpaceValue>,
     /// The statement that turns DNS updates on.
     updates_dns: Option<(FileLine, String)>,
     name_findings: NameFindings,
@@ -178,7 +195,11 @@ impl<'s> Importer<'s> {
             ipv6: v6::Declared6::default(),
             hosts: Vec::new(),
             members: Vec::new(),
-            hosts_of_classes: Vec::new(),
+            subclass_classes: 0,
+            fixed_class: None,
+            variables: Variables::default(),
+            composition: Composition::default(),
+            unformatted: BTreeSet::new(),
             classes: Vec::new(),
             class_of: BTreeMap::new(),
             generated: GeneratedClasses::default(),
@@ -197,6 +218,7 @@ impl<'s> Importer<'s> {
         let statements = files.statements(config, &mut self.report)?;
         self.names.encapsulation =
             Encapsulation::new(&statements, self.names.is_ipv6, &mut self.report);
+        self.variables = Variables::new(&statements);
         self.block(&statements, &Around::default());
         Ok(())
     }
@@ -227,6 +249,8 @@ impl<'s> Importer<'s> {
     /// Completes the IPv4 part of the network, and returns its hosts.
     fn finish(&mut self) -> Vec<Host> {
         self.define_spaces();
+        self.finish_forced_options();
+        self.composition.finish(&self.names);
         self.report_minimums();
         self.finish_dns_names();
         let has_other_masks = self.has_other_masks();
@@ -250,6 +274,12 @@ impl<'s> Importer<'s> {
         let of_blocks = self.blocks.0.iter().flat_map(|block| &block.steps);
         let of_hosts = self.hosts.iter().flat_map(|host| &host.steps);
         of_blocks.chain(of_hosts).chain(self.classes.iter().flat_map(ClassDraft::all_steps))
+    }
+
+    fn all_steps_mut(&mut self) -> impl Iterator<Item = &mut scope::Step> {
+        let of_blocks = self.blocks.0.iter_mut().flat_map(|block| &mut block.steps);
+        let of_hosts = self.hosts.iter_mut().flat_map(|host| &mut host.steps);
+        of_blocks.chain(of_hosts).chain(self.classes.iter_mut().flat_map(ClassDraft::all_steps_mut))
     }
 
     /// True if a netmask is set that does not follow from the prefix of its subnet.
@@ -276,64 +306,6 @@ impl<'s> Importer<'s> {
         }
     }
 
-    /// Adds the definitions and values of options in spaces. Only now is it known where these are
-    /// sent.
-    fn define_spaces(&mut self) {
-        for (name, known, place, shown) in std::mem::take(&mut self.defined) {
-            let space = match self.names.carriers.get(&known.space) {
-                _ if self.names.vendor_spaces.contains(&known.space) => Some(Space::Vendor),
-                _ if self.names.site_spaces.contains(&known.space) => Some(Space::Options),
-                Some(Carrier::Option(43)) => Some(Space::Vendor),
-                Some(Carrier::Enterprise(number)) => Some(Space::Enterprise(*number)),
-                _ => None,
-            };
-            match (space, u8::try_from(known.code)) {
-                (Some(space), Ok(code)) => {
-                    let value_type = known.value_type;
-                    self.define(Definition { name, space, code, value_type }, &place, &shown);
-                }
-                _ => self.report.unneeded(
-                    &place,
-                    &shown,
-                    "Values in this option space are imported as raw octets.",
-                ),
-            }
-        }
-        for (space, place, shown) in std::mem::take(&mut self.in_spaces) {
-            let is_sent = self.names.carriers.contains_key(&space)
-                || self.names.vendor_spaces.contains(&space)
-                || self.names.site_spaces.contains(&space);
-            if !is_sent && encapsulation::is_built_in(&space) {
-                let advice = format!(
-                    "Values in dhcpd's built-in option space `{space}` cannot be imported, so \
-                     clients no longer receive this one. Set the enclosing option in `options`: \
-                     63 for `nwip`, 124 for `vendor-class`, or 125 for `vendor` and `isc`."
-                );
-                self.report.missing(&place, &shown, advice);
-            } else if let Some(Carrier::Enterprise(_)) = self.names.carriers.get(&space) {
-                self.report_widths(&space, &place, &shown);
-            } else if !is_sent {
-                self.report.unneeded(
-                    &place,
-                    &shown,
-                    "dhcpd never sent the options in this option space, because no \
-                     `vendor-option-space` or `encapsulate` statement refers to it.",
-                );
-            }
-        }
-    }
-
-    /// Reports a value in option 125 or 17 whose space has unusual widths.
-    fn report_widths(&mut self, space: &str, place: &FileLine, shown: &str) {
-        if !self.names.has_usual_widths(space) {
-            let advice = "The `code width` and `length width` of this option space were not \
-                imported. Clients now receive this sub-option with one-octet code and length \
-                fields in DHCPv4, and two-octet fields in DHCPv6. If they need other widths, set \
-                the complete option in hexadecimal.";
-            self.report.missing(place, shown, advice);
-        }
-    }
-
     /// Enables BOOTP for clients with a fixed address, unless the configuration forbids it. dhcpd
     /// does the same.
     fn serve_bootp(&mut self, hosts: &[Host]) {
@@ -350,7 +322,7 @@ impl<'s> Importer<'s> {
                 self.report.changed(&subnet.place, &format!("subnet {}", subnet.prefix), advice);
             }
         }
-        let has_fixed = hosts.iter().any(|host| !host.addresses.is_empty());
+        let has_fixed = hosts.iter().any(|host| host.is_known && !host.addresses.is_empty());
         if has_fixed && !self.network.parameters.clients.contains_key("bootp") {
             self.network.parameters.set_client("bootp", "reserved");
         }

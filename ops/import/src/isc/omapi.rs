@@ -40,7 +40,7 @@ pub(super) fn usual_form<'t>(statement: &Statement<'t>) -> Option<Statement<'t>>
 }
 
 /// Returns the statement that sets a parameter to this binary value.
-fn parameter(name: &str, octets: &[u8]) -> Option<[Token<'static>; 2]> {
+pub(super) fn parameter(name: &str, octets: &[u8]) -> Option<[Token<'static>; 2]> {
     let permit = name.trim_start_matches("allow-");
     let value = match *octets {
         _ if TEXTS.contains(&name) => Token::Text(octets.to_vec().into()),

@@ -46,6 +46,11 @@ pub(super) struct Widths {
     pub(super) length: usize,
 }
 
+impl Widths {
+    /// The widths of the blocks in option 125.
+    pub(super) const ENTERPRISES: Widths = Widths { code: 4, length: 1 };
+}
+
 impl Default for Widths {
     fn default() -> Widths {
         Widths { code: 1, length: 1 }
@@ -144,8 +149,11 @@ impl OptionNames {
             self.carriers.retain(|_, carrier| *carrier != Carrier::Option(code));
         }
         let is_of_other_family = self.is_ipv6 && matches!(space, DHCP | ENTERPRISES);
-        if let Some(inner) = encapsulates.as_ref().filter(|_| !is_of_other_family) {
+        let enterprises = self.enterprise_space();
+        let is_carried = |inner: &&String| !is_of_other_family && enterprises != Some(inner);
+        if let Some(inner) = encapsulates.as_ref().filter(is_carried) {
             let carrier = match (space, u8::try_from(code)) {
+                _ if enterprises == Some(space) => Carrier::Enterprise(code),
                 (DHCP, Ok(code)) => Carrier::Option(code),
                 (ENTERPRISES6, _) if self.is_ipv6 => Carrier::Enterprise(code),
                 (ENTERPRISES, _) => Carrier::Enterprise(code),

@@ -1,24 +1,21 @@
 //! Statements with settings: options, lease times, boot fields, rules for clients.
 
-use super::Importer;
 use super::advice;
-use super::expression::ExpressionReader;
+use super::computed::{BOOT_FIELDS, REQUEST_LIST};
 use super::lexer::Token;
 use super::omapi;
 use super::options::{AGENT, DHCP, KnownOption, given};
 use super::scope::{Level, Values};
 use super::statement::Statement;
+use super::{Importer, SpaceValue};
 use crate::hosts::KeyKind;
 use crate::option_type::{Atom, Given, hexadecimal};
 use crate::options::{Definition, OptionSetting, Space, written_by_server};
 use crate::parameters::LeasePart;
+use crate::term::Term;
 use ops_config_file::value::display_duration;
 use serde_json::json;
 
-/// The longest texts of the fields `sname` and `file` in octets, without the final NUL (RFC 2131
-/// section 2).
-const SERVER_NAME_LEN_MAX: usize = 63;
-const FILE_LEN_MAX: usize = 127;
 /// The longest `ping_check`.
 const PING_MILLIS_MAX: u32 = 3000;
 
@@ -32,6 +29,8 @@ impl Importer<'_> {
     ) {
         let rewritten = omapi::usual_form(statement);
         let statement = rewritten.as_ref().unwrap_or(statement);
+        let folded = self.with_constant(statement);
+        let statement = folded.as_ref().unwrap_or(statement);
         let set = if self.names.is_ipv6 { Self::set6 } else { Self::set };
         match set(self, statement, scope, level) {
             Ok(()) => self.report_names(statement),
@@ -42,6 +41,14 @@ impl Importer<'_> {
         }
     }
 
+    /// Rewrites `NAME = FUNCTION(…)` in the usual syntax, if the result is a constant.
+    fn with_constant<'t>(&self, statement: &Statement<'t>) -> Option<Statement<'t>> {
+        let [_, Token::Sign('='), value @ ..] = &statement.tokens[..] else { return None };
+        let value = self.computed(value).ok().filter(|_| value.contains(&Token::Sign('(')))?;
+        let tokens = omapi::parameter(&statement.word(0), value.constant()?)?;
+        Some(Statement { tokens: tokens.into(), ..statement.clone() })
+    }
+
     pub(super) fn set(
         &mut self,
         statement: &Statement<'_>,
@@ -49,7 +56,11 @@ impl Importer<'_> {
         level: Level,
     ) -> Result<(), String> {
         let word = statement.word(0);
+        if let Some(field) = BOOT_FIELDS.into_iter().find(|(name, ..)| *name == word) {
+            return self.set_boot_field(statement, field, scope);
+        }
         match &word[..] {
+            "set" | "unset" => return self.assign(statement, scope),
             "option" => return self.option(statement, scope, level),
             "allow" | "deny" | "ignore" => {
                 return self.permit(statement, scope, level, word == "allow");
@@ -69,16 +80,6 @@ impl Importer<'_> {
                     "min-lease-time" => lease.min = Some(seconds),
                     _ => lease.quarantine = Some(seconds),
                 }
-            }
-            "filename" => scope.parameters.boot.file = Some(text(statement, FILE_LEN_MAX)?),
-            "server-name" => {
-                scope.parameters.boot.server_name = Some(text(statement, SERVER_NAME_LEN_MAX)?);
-            }
-            "next-server" => {
-                let name = statement.name(1).unwrap_or_default();
-                let address = self.addresses(&name).first().copied();
-                let unknown = || format!("Cannot resolve `{name}`. Specify an IP address instead.");
-                scope.parameters.boot.next_server = Some(address.ok_or_else(unknown)?);
             }
             "vendor-option-space" => {
                 let space = statement.name(1).unwrap_or_default().to_ascii_lowercase();
@@ -171,6 +172,7 @@ impl Importer<'_> {
             "ddns-updates" => client_rules(scope, level)?.set_dns("updates", flag(statement)?),
             "ddns-domainname" => {
                 let name = text(statement, 255)?;
+                self.remember_parameter("ddns-domainname", &name[..].into(), scope);
                 client_rules(scope, level)?.set_client("name_suffix", name.trim_end_matches('.'));
             }
             "ddns-rev-domainname" if text(statement, 255)?.trim_matches('.') == "in-addr.arpa" => {
@@ -183,12 +185,7 @@ impl Importer<'_> {
                 rules.set_dns("ttl_min", &time[..]);
                 rules.set_dns("ttl_max", &time[..]);
             }
-            "ddns-hostname" if level == Level::Host => {
-                let name = text(statement, 255)?;
-                self.check_host_dns_name(statement, &name);
-                scope.dns_name = Some(name);
-            }
-            "ddns-hostname" => return self.computed_dns_name(statement, scope, level),
+            "ddns-hostname" => return self.dns_name(statement, scope, level),
             _ => self.without_key(statement),
         }
         Ok(())
@@ -256,10 +253,16 @@ impl Importer<'_> {
             )
         };
         let known = self.names.find(&name).ok_or_else(unknown)?;
-        let octets = self.option_value(&known, statement.tokens.get(2..).unwrap_or_default())?;
+        let value = self.option_value(&known, statement.tokens.get(2..).unwrap_or_default())?;
+        let is_list = known.space == DHCP && known.code == u32::from(REQUEST_LIST);
+        if is_list && self.request_list(statement, &value, scope).is_some() {
+            return Ok(());
+        }
+        self.check_option(statement, &known, &value)?;
+        self.remember_option(&known, &value, scope);
         match &known.space[..] {
             DHCP => {
-                standard_option(known.code.try_into().map_err(|_| unknown())?, octets, scope, level)
+                standard_option(known.code.try_into().map_err(|_| unknown())?, value, scope, level)
             }
             AGENT => {
                 Err("Option 82 is added by relay agents and cannot be set on the server. Host \
@@ -267,19 +270,24 @@ impl Importer<'_> {
                     .to_owned())
             }
             space => {
-                scope.in_spaces.insert((space.to_owned(), known.code), octets);
-                self.in_spaces.push((space.to_owned(), statement.place.clone(), statement.shown()));
+                self.in_spaces.push(SpaceValue {
+                    space: space.to_owned(),
+                    place: statement.place.clone(),
+                    shown: statement.shown(),
+                    is_computed: value.constant().is_none(),
+                });
+                scope.in_spaces.insert((space.to_owned(), known.code), value);
                 Ok(())
             }
         }
     }
 
-    /// Returns the octets of `option NAME VALUES` or `option NAME = EXPRESSION`.
+    /// Returns the value of `option NAME VALUES` or `option NAME = EXPRESSION`.
     pub(super) fn option_value(
         &mut self,
         known: &KnownOption,
         tokens: &[Token<'_>],
-    ) -> Result<Vec<u8>, String> {
+    ) -> Result<Term, String> {
         let [Token::Sign('='), value @ ..] = tokens else {
             let mut given = given(tokens);
             if known.value_type.atoms.iter().all(|atom| matches!(atom, Atom::Number { .. })) {
@@ -292,22 +300,19 @@ impl Importer<'_> {
             // dhcpd accepts texts and octets for every option with sub-options.
             if let (Some(_), [Given::Word(word)]) = (&known.encapsulates, &given[..]) {
                 return hexadecimal(word)
+                    .map(Term::from)
                     .ok_or_else(|| "The value is not a valid hexadecimal string.".to_owned());
             }
-            return known.value_type.encode(&given, &mut self.sources).map_err(|reason| {
-                format!(
-                    "This value cannot be carried over: {reason}. Set the option manually in \
+            return known.value_type.encode(&given, &mut self.sources).map(Term::from).map_err(
+                |reason| {
+                    format!(
+                        "This value cannot be carried over: {reason}. Set the option manually in \
                     `options`."
-                )
-            });
+                    )
+                },
+            );
         };
-        let reader = ExpressionReader::new(value, &self.names, &self.network.definitions);
-        let constant = reader.data().ok().and_then(|data| data.octets());
-        constant.ok_or_else(|| {
-            "This value is computed from an expression, which cannot be imported. Add a \
-             [[class]] for each possible value."
-                .to_owned()
-        })
+        self.computed(value)
     }
 
     /// Adds the newest definition to network.toml immediately, because expressions need its name.
@@ -320,24 +325,28 @@ impl Importer<'_> {
     }
 }
 
-fn standard_option(
-    code: u8,
-    octets: Vec<u8>,
-    scope: &mut Values,
-    level: Level,
-) -> Result<(), String> {
-    let seconds = || octets[..].try_into().map(u32::from_be_bytes).ok().map(LeasePart::Seconds);
-    match code {
-        61 if level == Level::Host => scope.keys.push((KeyKind::ClientId, octets)),
-        12 if level.has_only_hosts() => {
-            scope.host_name = Some(String::from_utf8_lossy(&octets).into_owned())
+fn standard_option(code: u8, value: Term, scope: &mut Values, level: Level) -> Result<(), String> {
+    let seconds =
+        |octets: &[u8]| octets.try_into().map(u32::from_be_bytes).ok().map(LeasePart::Seconds);
+    match (code, value.constant()) {
+        (61, Some(octets)) if level == Level::Host => {
+            scope.keys.push((KeyKind::ClientId, octets.to_vec()))
         }
-        58 if level.has_subnets() => scope.parameters.lease.renew = seconds(),
-        59 if level.has_subnets() => scope.parameters.lease.rebind = seconds(),
-        _ => match written_by_server(code) {
-            Some(advice) => return Err(advice.to_owned()),
-            None => drop(scope.parameters.options.insert(code, OptionSetting::usual(octets))),
-        },
+        (12, Some(name)) if level.has_only_hosts() => {
+            scope.parameters.options.remove(&code);
+            scope.host_name = Some(String::from_utf8_lossy(name).into_owned());
+        }
+        (58, Some(octets)) if level.has_subnets() => scope.parameters.lease.renew = seconds(octets),
+        (59, Some(octets)) if level.has_subnets() => {
+            scope.parameters.lease.rebind = seconds(octets)
+        }
+        _ => {
+            if let Some(advice) = written_by_server(code) {
+                return Err(advice.to_owned());
+            }
+            scope.host_name.take_if(|_| code == 12);
+            scope.parameters.options.insert(code, OptionSetting::of_term(value));
+        }
     }
     Ok(())
 }

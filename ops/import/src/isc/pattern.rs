@@ -2,8 +2,8 @@
 //!
 //! dhcpd passes the value and the pattern to the C library, so both end at their first NUL octet.
 
-use super::expression::Data;
 use crate::condition::{Condition, Field, Part, Relation};
+use crate::term::{Case, Term};
 use server_wire::{Format, OptionCode};
 
 const NO_PATTERNS: &str = "Leasehold expressions do not support regular expressions. Use \
@@ -18,15 +18,11 @@ const STOPS_AT_NUL: &str = "dhcpd's `~=` and `~~` search a value only up to its 
 /// # Errors
 /// Our language has no equivalent. The text has the reason.
 pub(super) fn translate(
-    value: &Data,
-    pattern: &Data,
+    value: &Term,
+    pattern: &Term,
     ignores_case: bool,
 ) -> Result<(Condition, Option<&'static str>), String> {
-    let (part, pattern) = match (value, pattern) {
-        (Data::Part(part), Data::Text(pattern)) => (Part { ignores_case, ..part.clone() }, pattern),
-        (Data::Absent, _) => return Ok((Condition::NEVER, None)),
-        _ => return Err(NO_PATTERNS.to_owned()),
-    };
+    let pattern = pattern.constant().ok_or(NO_PATTERNS)?;
     let pattern = pattern.split(|octet| *octet == 0).next().unwrap_or_default();
     let at_start = pattern.starts_with(b"^");
     let text = pattern.strip_prefix(b"^").unwrap_or(pattern);
@@ -35,11 +31,21 @@ pub(super) fn translate(
     if text.is_empty() || text.iter().any(|octet| b"^$.[]()|*+?{}\\".contains(octet)) {
         return Err(NO_PATTERNS.to_owned());
     }
-    let compare =
-        |relation, octets: &[u8]| Condition::Is(part.clone(), relation, vec![octets.into()]);
+    let part = value.part().map(|part| Part { ignores_case, ..part });
+    let compare = |relation, octets: &[u8]| match &part {
+        Some(part) => Condition::Is(part.clone(), relation, vec![octets.into()]),
+        None if ignores_case => {
+            let lower = |term: Term| term.cased(Case::Lower);
+            lower(value.clone()).compare(relation, &lower(octets.to_vec().into()))
+        }
+        None => value.compare(relation, &octets.to_vec().into()),
+    };
     let search = if at_start { Relation::StartsWith } else { Relation::Contains };
     let up_to_end = if at_start { Relation::Among } else { Relation::EndsWith };
-    let is_text = is_text_option(&part.field);
+    let is_text = value.verbatim().iter().all(|source| match source {
+        Term::Field(field) => is_text_option(field),
+        other => other.constant().is_some_and(|octets| !octets.contains(&0)),
+    });
     let condition = match (at_end, is_text) {
         (false, _) => compare(search, text),
         // The server itself ignores NUL octets at the end of a text option.
@@ -47,7 +53,8 @@ pub(super) fn translate(
         (true, false) => compare(up_to_end, text).or(compare(search, &[text, b"\0"].concat())),
     };
     // User classes are text too, but may have length octets. These are never zero (RFC 3004).
-    let is_exact = at_start || is_text || part.field.name == "option.user-class";
+    let is_exact =
+        at_start || is_text || part.is_some_and(|part| part.field.name == "option.user-class");
     Ok((condition, (!is_exact).then_some(STOPS_AT_NUL)))
 }
 

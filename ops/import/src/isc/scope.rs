@@ -4,8 +4,9 @@ use crate::condition::Condition;
 use crate::hosts::HostKey;
 use crate::parameters::{Parameters, When};
 use crate::report::FileLine;
+use crate::term::Term;
 use crate::v6::parameters::Parameters6;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The kind of a block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,7 +46,11 @@ pub(super) struct Values {
     /// The settings that only DHCPv6 has.
     pub(super) ipv6: Option<Box<Parameters6>>,
     /// The values of options in spaces, by space and code.
-    pub(super) in_spaces: BTreeMap<(String, u32), Vec<u8>>,
+    pub(super) in_spaces: BTreeMap<(String, u32), Term>,
+    /// The values that references stand for, by their names.
+    pub(super) variables: BTreeMap<String, Term>,
+    /// The options that are added to the client's parameter request list.
+    pub(super) forced: Option<BTreeSet<u8>>,
     /// The space that is sent in option 43.
     pub(super) vendor_space: Option<String>,
     /// The space whose options are sent by their own codes.
@@ -62,7 +67,7 @@ pub(super) struct Values {
     /// The keys of a host, and its names in option 12 and in DNS.
     pub(super) keys: Vec<HostKey>,
     pub(super) host_name: Option<String>,
-    pub(super) dns_name: Option<String>,
+    pub(super) dns_name: Option<Term>,
 }
 
 impl Values {
@@ -75,7 +80,10 @@ impl Values {
     }
 
     pub(super) fn sets_name(&self) -> bool {
-        self.gives_host_names.is_some() || self.host_name.is_some() || self.dns_name.is_some()
+        self.gives_host_names.is_some()
+            || self.host_name.is_some()
+            || self.dns_name.is_some()
+            || self.parameters.options.contains_key(&12)
     }
 }
 
@@ -85,6 +93,13 @@ pub(super) struct Step {
     pub(super) place: FileLine,
     pub(super) condition: Condition,
     pub(super) values: Values,
+}
+
+impl Step {
+    /// Returns this step for the clients that fulfil another condition, too.
+    pub(super) fn within(self, guard: &Condition) -> Step {
+        Step { condition: guard.clone().and(self.condition), ..self }
+    }
 }
 
 /// The place makes no difference to a client.

@@ -1,119 +1,102 @@
-//! Options that dhcpd puts together from the options of a space, when all statements have run.
+//! The definitions and values of options in spaces.
 
-use super::options::{Carrier, OptionNames, Widths};
-use super::scope::{Guarded, Values};
-use crate::cases::{Cases, Oracle, cases};
-use crate::options::{OptionData, OptionSetting, Sending, SubOptions};
-use std::collections::{BTreeMap, BTreeSet};
+use super::options::{Carrier, Widths};
+use super::{Importer, encapsulation};
+use crate::option_type::ValueType;
+use crate::options::{Definition, Space};
+use crate::report::FileLine;
 
-const VENDOR: u8 = 43;
-const ENTERPRISES: u8 = 125;
+const NOT_COMPUTABLE: &str = "Only sub-options of options 43 and 125 with one-octet codes and \
+    lengths can be computed, so clients no longer receive this one. Set the complete option with \
+    `compute`.";
+const NOW_SENT: &str = "dhcpd 4.4 sent option 125 only if a statement also set one of its \
+    enterprise numbers directly, so clients did not receive this sub-option. Now they do. Remove \
+    it from `vi-vendor-specific` if they must not.";
 
-/// The values of a space by their codes.
-type SpaceValues<'s> = BTreeMap<u32, &'s [u8]>;
-
-impl Values {
-    /// True if they may change this option, which is put together.
-    pub(super) fn bear_on(&self, code: u8) -> bool {
-        self.parameters.options.contains_key(&code)
-            || !self.in_spaces.is_empty()
-            || self.vendor_space.is_some()
-            || self.site_space.is_some()
-    }
+/// A statement that sets an option in a space.
+pub(super) struct SpaceValue {
+    pub(super) space: String,
+    pub(super) place: FileLine,
+    pub(super) shown: String,
+    pub(super) is_computed: bool,
 }
 
-impl OptionNames {
-    /// Returns the codes of the options that are put together.
-    pub(super) fn composed(&self) -> BTreeSet<u8> {
-        let carriers = self.carriers.values().map(|carrier| match carrier {
-            Carrier::Option(code) => *code,
-            Carrier::Enterprise(_) => ENTERPRISES,
-        });
-        let of_sites = self.site_spaces.iter().flat_map(|space| self.codes_of(space));
-        let of_sites = of_sites.filter_map(|code| u8::try_from(code).ok());
-        carriers.chain(of_sites).chain((!self.vendor_spaces.is_empty()).then_some(VENDOR)).collect()
-    }
-
-    /// Returns the values of such an option after these steps. `None` if they are too many.
-    pub(super) fn compose(
-        &self,
-        code: u8,
-        steps: &[Guarded<'_>],
-    ) -> Option<Cases<Option<OptionSetting>>> {
-        cases(&|oracle: &mut Oracle<'_>| self.decide(code, &mut Run { steps, oracle }))
-    }
-
-    fn decide(&self, code: u8, run: &mut Run<'_, '_, '_>) -> Option<OptionSetting> {
-        let usual = |data| OptionSetting { data, sending: Sending::Usual };
-        let is_of_sites =
-            self.site_spaces.iter().any(|it| self.codes_of(it).any(|own| own == u32::from(code)));
-        if is_of_sites && let Some(space) = run.last(|values| values.site_space.as_ref()) {
-            let value = run.last(|values| values.in_spaces.get(&(space.clone(), code.into())));
-            return value.map(|octets| OptionSetting::usual(&octets[..]));
-        }
-        if let Some(whole) = run.last(|values| values.parameters.options.get(&code)) {
-            return Some(whole.clone());
-        }
-        let chosen = (code == VENDOR).then(|| run.last(|values| values.vendor_space.as_ref()));
-        let mut carried = self.carriers.iter().filter(|(_, it)| **it == Carrier::Option(code));
-        if let Some(space) = chosen.flatten().or(carried.next().map(|(space, _)| space)) {
-            let values = Some(run.space(space, self)).filter(|values| !values.is_empty())?;
-            let widths = self.widths.get(space).copied().unwrap_or_default();
-            return Some(usual(match code == VENDOR && widths == Widths::default() {
-                true => OptionData::Vendor(sub_options(&values)),
-                false => OptionData::Octets(encode(&values, widths)),
-            }));
-        }
-        let enterprises = self.carriers.iter().filter_map(|(space, carrier)| match carrier {
-            Carrier::Enterprise(number) if code == ENTERPRISES => {
-                Some((*number, sub_options(&run.space(space, self))))
+impl Importer<'_> {
+    /// Adds the definitions and values of options in spaces. Only now is it known where these are
+    /// sent.
+    pub(super) fn define_spaces(&mut self) {
+        for (name, known, place, shown) in std::mem::take(&mut self.defined) {
+            let space = match self.names.carriers.get(&known.space) {
+                _ if self.names.vendor_spaces.contains(&known.space) => Some(Space::Vendor),
+                _ if self.names.site_spaces.contains(&known.space) => Some(Space::Options),
+                Some(Carrier::Option(43)) => Some(Space::Vendor),
+                Some(Carrier::Enterprise(number)) => Some(Space::Enterprise(*number)),
+                _ => None,
+            };
+            match (space, u8::try_from(known.code)) {
+                (Some(space), Ok(code)) => {
+                    let has_format = !self.unformatted.contains(&(known.space, known.code));
+                    let value_type = if has_format { known.value_type } else { ValueType::OPAQUE };
+                    self.define(Definition { name, space, code, value_type }, &place, &shown);
+                }
+                _ => self.report.unneeded(
+                    &place,
+                    &shown,
+                    "Values in this option space are imported as raw octets.",
+                ),
             }
-            _ => None,
-        });
-        let filled: BTreeMap<_, _> = enterprises.filter(|(_, values)| !values.is_empty()).collect();
-        (!filled.is_empty()).then(|| usual(OptionData::Enterprises(filled)))
+        }
+        let enterprises = self.names.enterprise_space().map(str::to_owned);
+        let sets_blocks =
+            self.in_spaces.iter().any(|value| enterprises.as_ref() == Some(&value.space));
+        self.composition.sets_enterprise_blocks = sets_blocks;
+        for SpaceValue { space, place, shown, is_computed } in std::mem::take(&mut self.in_spaces) {
+            let is_sent = enterprises.as_ref() == Some(&space)
+                || self.names.carriers.contains_key(&space)
+                || self.names.vendor_spaces.contains(&space)
+                || self.names.site_spaces.contains(&space);
+            if !is_sent && encapsulation::is_built_in(&space) {
+                let advice = format!(
+                    "Values in dhcpd's built-in option space `{space}` cannot be imported, so \
+                     clients no longer receive this one. Set the enclosing option in `options`: \
+                     63 for `nwip`, 124 for `vendor-class`, or 125 for `vendor` and `isc`."
+                );
+                self.report.missing(&place, &shown, advice);
+            } else if let Some(Carrier::Enterprise(_)) = self.names.carriers.get(&space) {
+                self.report_widths(&space, &place, &shown);
+                if !sets_blocks {
+                    self.report.changed(&place, &shown, NOW_SENT);
+                }
+            } else if is_sent && is_computed && !self.is_computable(&space) {
+                self.report.missing(&place, &shown, NOT_COMPUTABLE);
+            } else if !is_sent {
+                self.report.unneeded(
+                    &place,
+                    &shown,
+                    "dhcpd never sent the options in this option space, because no \
+                     `vendor-option-space` or `encapsulate` statement refers to it.",
+                );
+            }
+        }
     }
-}
 
-/// The steps for one kind of client.
-struct Run<'s, 'o, 'a> {
-    steps: &'s [Guarded<'s>],
-    oracle: &'o mut Oracle<'a>,
-}
-
-impl<'s> Run<'s, '_, '_> {
-    /// Returns the value of the last step that runs and has one.
-    fn last<T>(&mut self, value: impl Fn(&'s Values) -> Option<&'s T>) -> Option<&'s T> {
-        self.steps.iter().rev().find_map(|Guarded(condition, step)| {
-            value(&step.values).filter(|_| self.oracle.holds(condition))
-        })
+    /// True if the options of a space are written one by one, outside of option 125.
+    fn is_computable(&self, space: &str) -> bool {
+        let names = &self.names;
+        let is_in_43 = names.carriers.get(space).is_none_or(|own| *own == Carrier::Option(43));
+        let has_usual_widths = names.widths.get(space).is_none_or(|own| *own == Widths::default());
+        names.site_spaces.contains(space)
+            || is_in_43 && has_usual_widths && names.enterprise_space() != Some(space)
     }
 
-    fn space(&mut self, space: &str, names: &OptionNames) -> SpaceValues<'s> {
-        let value = |code| {
-            let key = (space.to_owned(), code);
-            Some((code, &self.last(|values| values.in_spaces.get(&key))?[..]))
-        };
-        names.codes_of(space).filter_map(value).collect()
+    /// Reports a value in option 125 or 17 whose space has unusual widths.
+    pub(super) fn report_widths(&mut self, space: &str, place: &FileLine, shown: &str) {
+        if !self.names.has_usual_widths(space) {
+            let advice = "The `code width` and `length width` of this option space were not \
+                imported. Clients now receive this sub-option with one-octet code and length \
+                fields in DHCPv4, and two-octet fields in DHCPv6. If they need other widths, set \
+                the complete option in hexadecimal.";
+            self.report.missing(place, shown, advice);
+        }
     }
-}
-
-fn sub_options(values: &SpaceValues<'_>) -> SubOptions {
-    values
-        .iter()
-        .filter_map(|(code, value)| Some((u8::try_from(*code).ok()?, value.to_vec().into())))
-        .collect()
-}
-
-/// Returns codes, lengths and values.
-fn encode(values: &SpaceValues<'_>, widths: Widths) -> Vec<u8> {
-    let number = |number: u64, width: usize| number.to_be_bytes()[8 - width..].to_vec();
-    let encoded = values.iter().flat_map(|(code, value)| {
-        [
-            number((*code).into(), widths.code),
-            number(value.len() as u64, widths.length),
-            value.to_vec(),
-        ]
-    });
-    encoded.flatten().collect()
 }

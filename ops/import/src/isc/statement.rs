@@ -151,6 +151,18 @@ impl<'t> StatementReader<'t> {
                 Token::Sign('}') if tokens.is_empty() => return Ok(Found::EndOfBlock),
                 Token::Sign('{') if is_record => braces += 1,
                 Token::Sign('}') if braces > 0 => braces -= 1,
+                // The last label of a `switch` needs no statement.
+                Token::Sign('}') if super::switch::labels(&tokens).1 == tokens.len() => {
+                    self.lexer.at = self.lexer.start;
+                    let source = self.lexer.source(start, end);
+                    return Ok(Found::Statement(Statement {
+                        tokens,
+                        block: None,
+                        place,
+                        source,
+                        comment,
+                    }));
+                }
                 Token::Sign('}') => return Err(self.error("a `;` is missing before this `}`")),
                 Token::Sign(';') | Token::Sign('{') => {
                     // The block advances the lexer.

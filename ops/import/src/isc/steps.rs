@@ -1,7 +1,8 @@
 //! Turns the statements of a block into steps. They run in their order, and the last one counts.
 
 use super::Importer;
-use super::expression::ExpressionReader;
+use super::advice;
+use super::expression::Moment;
 use super::omapi;
 use super::scope::{Level, Step, Values};
 use super::statement::Statement;
@@ -46,12 +47,27 @@ impl Importer<'_> {
         let mut statements = statements.filter(|it| !omapi::is_marker(it)).peekable();
         let mut is_open = false;
         while let Some(statement) = statements.next() {
-            if statement.word(0) == "if" {
+            let word = statement.word(0);
+            if word == "if" {
                 let is_branch =
                     |next: &&Statement<'_>| matches!(&next.word(0)[..], "else" | "elsif");
                 let others = std::iter::from_fn(|| statements.next_if(is_branch));
                 let branches: Vec<_> = [statement].into_iter().chain(others).collect();
-                steps.append(&mut self.branches(&branches));
+                if !self.skip_logging(&branches) {
+                    steps.append(&mut self.branches(&branches));
+                    is_open = false;
+                }
+                continue;
+            }
+            // `break` ends only the innermost block, even if that is an `if` inside a `case`.
+            if word == "break" && level == Level::Branch {
+                break;
+            }
+            if statement.block.is_some() && self.skip_logging(&[statement]) {
+                continue;
+            }
+            if word == "switch" {
+                steps.append(&mut self.switch(statement));
                 is_open = false;
                 continue;
             }
@@ -68,6 +84,18 @@ impl Importer<'_> {
         steps
     }
 
+    /// Reports blocks that do nothing but write log messages. False if they do anything else.
+    fn skip_logging(&mut self, statements: &[&Statement<'_>]) -> bool {
+        let has_body =
+            |statement: &&Statement<'_>| statement.block.iter().any(|body| !body.is_empty());
+        let only_log = statements.iter().any(has_body)
+            && statements.iter().all(|statement| self.variables.only_logs(statement));
+        if only_log {
+            self.report.changed(&statements[0].place, &statements[0].shown(), advice::LOG_MESSAGE);
+        }
+        only_log
+    }
+
     /// Returns the steps of an `if` and of the branches that follow it.
     fn branches(&mut self, statements: &[&Statement<'_>]) -> Vec<Step> {
         let mut branches: Vec<(Condition, Vec<Step>)> = Vec::new();
@@ -75,7 +103,9 @@ impl Importer<'_> {
             match self.branch_condition(statement) {
                 Ok(condition) => {
                     self.uses_known |= condition.uses_known();
-                    let mut steps = self.steps(statement.block.iter().flatten(), Level::Branch);
+                    let body = statement.block.iter().flatten();
+                    let mut steps =
+                        self.conditionally(|importer| importer.steps(body, Level::Branch));
                     if let Some(first) =
                         steps.first_mut().filter(|it| it.condition == Condition::ALWAYS)
                     {
@@ -92,14 +122,13 @@ impl Importer<'_> {
                     for left in &statements[position..] {
                         self.report.missing(&left.place, &left.shown(), &advice[..]);
                     }
+                    self.variables.forget();
                     break;
                 }
             }
         }
         let within = |guard: Condition, steps: Vec<Step>| {
-            let guarded =
-                move |step: Step| Step { condition: guard.clone().and(step.condition), ..step };
-            steps.into_iter().map(guarded)
+            steps.into_iter().map(move |step| step.within(&guard))
         };
         if branches.windows(2).all(|pair| replaces(&pair[0].1, &pair[1].1)) {
             return branches
@@ -127,8 +156,7 @@ impl Importer<'_> {
             return Ok(Condition::ALWAYS);
         }
         let tokens = statement.tokens.get(1 + usize::from(is_else)..).unwrap_or_default();
-        let (condition, caveat) =
-            ExpressionReader::new(tokens, &self.names, &self.network.definitions).condition()?;
+        let (condition, caveat) = self.reader(tokens, Moment::Statement).condition()?;
         if let Some(advice) = caveat {
             self.report.missing(&statement.place, &statement.shown(), advice);
         }

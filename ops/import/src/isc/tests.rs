@@ -1,6 +1,8 @@
 mod dns_names;
 mod expressions;
 mod lease_limits;
+mod subscribers;
+mod values;
 
 use crate::fixture::{Texts, check_pieces, shown};
 use crate::report::Weight;
@@ -19,7 +21,11 @@ fn import(text: &str) -> Result<Import, ImportError> {
 }
 
 fn check(text: &str, pieces: &[&str]) {
-    check_pieces(import(text), pieces);
+    let import = import(text).expect("the configuration is valid");
+    if let Err(error) = ops_config::network("network.toml", &import.network) {
+        panic!("{error}\n{}", shown(&import));
+    }
+    check_pieces(Ok(import), pieces);
 }
 
 #[test]
@@ -30,7 +36,7 @@ fn a_cable_operator_moves_in() {
             "match = 'option.vendor-class-identifier starts-with \"docsis\"'",
             "lease = { default = \"7d\", max = \"7d\" }",
             "vi-vendor-specific = { 4491 = { tftp-servers = [\"192.0.2.69\"] } }",
-            "dhcpd.conf:51: class \"customer\" { lease limit 4; }",
+            "limit = { addresses = 4, per = \"customer\" }",
             "match = \"chaddr in [00:16:3e:00:00:01, 00:16:3e:00:00:02, 00:16:3e:00:00:03]\"",
             "classes = [\"modem\", \"mta\"]",
             "match = 'not member \"modem\" and not member \"mta\"'",
@@ -50,7 +56,7 @@ fn an_office_moves_in() {
         &[
             "match = 'exists option.user-class and option.user-class = \"iPXE\"'",
             "option.client-system-architecture = 0x0007 or option.client-system-architecture = 0x0009",
-            "chaddr[0..3] = 00:04:f2 or option.vendor-class-identifier starts-with \"Cisco\"",
+            r#"digits(chaddr[0..3], 16, 8, ":") = "0:4:f2" or option.vendor-class-identifier starts"#,
             "classless-static-routes = [\"172.16.0.0/16 10.0.10.254\", \"0.0.0.0/0 10.0.10.1\"]",
             "name_suffix = \"office.example.com\"",
             "secret = \"bm90IGEgc2VjcmV0IGF0IGFsbCE=\"",
@@ -84,15 +90,14 @@ fn rare_statements_are_carried_over_too() {
     check(
         RARE,
         &[
-            "pxelinux-magic = \"f1:00:74:7e\"",
+            "pxelinux-magic = { send = \"always\", value = \"f1:00:74:7e\" }",
             "slp-directory-agent = [\"mandatory\", \"192.0.2.7\", \"192.0.2.8\"]",
             "site-list = \"c0:00:02:09:ff:c0:00:02:0a:02\"",
             "bootp = \"no\"",
             "!automatic",
-            "generated = \"host-\"",
-            "addresses_per_circuit_id = 2",
-            "match = 'option.client-identifier in [0x0100163e000001, \"text\"] or (not exists \
-             option.client-identifier and chaddr = 00:16:3e:00:00:01)'",
+            r#""host-" + digits(address, 10, 8, "-")"#,
+            "limit = { addresses = 2, per = ",
+            r#"first(option.client-identifier, htype + chaddr) in [0x0100163e000001, "text"]"#,
             "match = 'known and not member \"odd\"'",
         ],
     );
@@ -206,7 +211,7 @@ fn conditions_become_expressions_or_are_reported() {
     );
     for reported in [
         "option host-name ~= \"a.*b\"",
-        "option host-name = option domain-name",
+        "leased-address = 0a:00:00:01",
         "static",
         "option host-name",
         "exists",
@@ -354,7 +359,7 @@ fn objects_created_through_omapi_are_imported() {
         Texts::new(files).isc_dhcpd(&["a", "b"]),
         &[
             r#""hostname":"a","boot":{"file":"pxelinux.0","next_server":"10.0.0.69"}"#,
-            r#"{"domain-search":["a.example"]},"classes":["fixed-address"],"blocked":true"#,
+            r#"{"domain-search":["a.example"]},"blocked":true"#,
             r#""client-id":["62:65:65"],"options":{"domain-name-servers":["10.0.0.53","10.0.0.54"]}"#,
             r#""classes":["lease-10m"]"#,
             "match = \"chaddr = 02:00:00:00:00:06\"",
@@ -566,6 +571,14 @@ const PIECES: &[&str] = &[
     "spawn",
     "with",
     "limit",
+    "switch",
+    "case",
+    "default",
+    "break",
+    "set",
+    "config-option",
+    "filename",
+    "suffix",
 ];
 
 proptest! {

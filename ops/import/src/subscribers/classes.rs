@@ -99,7 +99,9 @@ impl Network {
             host.classes.extend(profile.map(|profile| profile.name.clone()));
             let own =
                 if profile.is_some() { Parameters::default() } else { class.parameters.clone() };
-            let family = moved.entry(key).or_insert_with(|| Moved::new(self.keys.get(key), host));
+            let family = moved.entry(key).or_insert_with(|| {
+                Moved::new(&host.name, &host.place, Some(&self.keys.get(key).condition))
+            });
             family.add(&class.parameters, subscriber.class, position);
             for (subnet, pool) in subscriber.pools.iter().filter_map(|at| pools.remove(at)) {
                 if pool.parameters == Parameters::default() {

@@ -3,7 +3,7 @@
 use crate::condition::Condition;
 use crate::generated_classes::GeneratedClasses;
 use crate::hosts::{Host, KeyKind};
-use crate::keys::{Key, KeyId, Keys};
+use crate::keys::{KeyId, Keys};
 use crate::network::{Class, Network, Subnet};
 use crate::parameters::Parameters;
 use crate::report::{FileLine, ImportReport};
@@ -12,9 +12,9 @@ use std::collections::BTreeMap;
 pub(crate) const MOVED_POOL: &str = "This pool had one address for one subscriber, and became a \
     host in hosts.jsonl. Its settings now take precedence over those of classes, and also apply to \
     the subscriber's other devices on this link.";
-const PRECEDENCE: &str = "This class and others like it became hosts in hosts.jsonl. If a \
-    subscriber is also in an earlier class that sets the same option, boot field or lease time, \
-    the subscriber's value can now take precedence. Remove one of the two values.";
+const PRECEDENCE: &str = "The subscribers of this class, and of others like it, became hosts \
+    in hosts.jsonl. If one of them is also in an earlier class that sets the same option, boot \
+    field or lease time, the subscriber's value can now take precedence. Remove one of the two.";
 const HIDDEN: &str = "This host and the others with its key replace classes. A client uses only \
     its first matching host, so if it also has a host by MAC address, client identifier or an \
     earlier [[key]], it keeps this host's classes but no longer gets its address, options or boot \
@@ -39,11 +39,12 @@ pub(crate) struct Moved {
 }
 
 impl Moved {
-    pub(crate) fn new(key: &Key, first: &Host) -> Moved {
+    /// `name` and `place` are those of the first class.
+    pub(crate) fn new(name: &str, place: &FileLine, condition: Option<&Condition>) -> Moved {
         Moved {
-            place: first.place.clone(),
-            name: first.name.clone(),
-            condition: key.condition.clone(),
+            place: place.clone(),
+            name: name.to_owned(),
+            condition: condition.cloned().unwrap_or(Condition::ALWAYS),
             settings: Parameters::default(),
             overtaken: std::ops::Range { start: usize::MAX, end: 0 },
         }

@@ -54,6 +54,10 @@ impl Digits {
         is_valid.then(|| Digits { base, bits, separator: separator.to_vec() })
     }
 
+    pub(crate) fn is_hexadecimal_octets(&self) -> bool {
+        (self.base, self.bits) == (16, 8)
+    }
+
     fn write(&self, octets: &[u8]) -> Option<Vec<u8>> {
         let (width, base) = (usize::from(self.bits / 8), u32::from(self.base));
         let numbers = octets.chunks(width).map(|chunk| {
@@ -175,6 +179,7 @@ impl Term {
                 let ends = [to, end.map(|end| from + end)];
                 inner.slice(from + start, ends.into_iter().flatten().min())
             }
+            Term::Slice(_, from @ ..0, None) if start == 0 && end >= Some(-from) => self,
             Term::Concat(mut parts) if is_forward(start, end) => {
                 let rest = parts.split_off(1);
                 let (head, rest) = (Term::concat(parts), Term::concat(rest));
@@ -262,9 +267,28 @@ impl Term {
         predicate(self) || self.arguments().iter().any(|inner| inner.contains(predicate))
     }
 
+    /// Returns the fields that it reads.
+    pub(crate) fn fields(&self) -> Vec<&Field> {
+        match self {
+            Term::Field(field) => vec![field],
+            _ => self.arguments().iter().flat_map(Term::fields).collect(),
+        }
+    }
+
+    /// Returns the fields and constants whose octets can appear in the result, other than as digits.
+    pub(crate) fn verbatim(&self) -> Vec<Term> {
+        match self {
+            Term::Constant(_) | Term::Field(_) | Term::Address => vec![self.clone()],
+            Term::Hex(_, separator) | Term::Digits(_, Digits { separator, .. }) => {
+                vec![separator.clone().into()]
+            }
+            _ => self.arguments().iter().flat_map(Term::verbatim).collect(),
+        }
+    }
+
     /// True if the predicate holds for all fields that it reads.
     pub(crate) fn reads_only(&self, predicate: &dyn Fn(&Field) -> bool) -> bool {
-        !self.contains(&|term| matches!(term, Term::Field(field) if !predicate(field)))
+        self.fields().into_iter().all(predicate)
     }
 
     /// Replaces the fields for which `new` has a term, and folds the result.

@@ -1,8 +1,10 @@
 //! The text of values, and the limits on their size.
 
 use super::{Case, Digits, Term};
-use crate::condition::{octets, quoted};
-use crate::limits::{CONSTANT_LEN_MAX, VALUE_DEPTH_MAX, VALUE_OPERATIONS_MAX};
+use crate::condition::{Kind, octets, quoted};
+use crate::limits::CONSTANT_LEN_MAX;
+use crate::toml_text::section;
+use ops_config::limits::{VALUE_DEPTH_MAX, VALUE_OPERATIONS_MAX};
 use serde_json::{Value, json};
 use server_wire::PART_LEN_MAX;
 
@@ -49,6 +51,24 @@ impl Term {
     /// Returns the table that replaces a constant in options, boot fields and DNS names.
     pub(crate) fn compute(&self) -> Value {
         json!({"compute": self.text()})
+    }
+
+    /// Checks that `config check` accepts this value for a key in a table, such as `file` in `boot`.
+    ///
+    /// # Errors
+    /// It does not. The text has the reason.
+    pub(crate) fn check_setting(&self, table: &str, key: &str) -> Result<(), String> {
+        // The names of options may need definitions, and make no difference here.
+        let neutral = self.replacing(&|field| {
+            (field.kind == Kind::Any).then(|| Term::field("network", Kind::Any))
+        });
+        let mut text = String::new();
+        section(&mut text, &format!("[{table}]"), &[(key, neutral.compute())]);
+        ops_config::network("", &text).map(drop).map_err(|error| {
+            let error = error.to_string();
+            let reason = error.split_once("compute: ").map_or(&error[..], |(_, reason)| reason);
+            format!("Leasehold cannot compute this value: {}.", reason.trim_end())
+        })
     }
 
     pub(crate) fn text(&self) -> String {

@@ -103,6 +103,7 @@ impl Options6 {
     ) -> Result<(), String> {
         let value = value.into();
         super::conditions::check_value(&value)?;
+        let sending = if value == Term::Absent { Sending::Never } else { sending };
         let option = OptionCode(code);
         let is_refused = code == 0
             || matches!(option, OptionCode::PREFERENCE | OptionCode::VENDOR_OPTS)

@@ -17,26 +17,33 @@ fn subnet(body: &str) -> String {
 }
 
 #[test]
-fn generated_name_is_exact_only_after_the_clients_own_names() {
-    let generated = "generated = \"ip-\"";
-    for value in [
-        format!("pick(option fqdn.hostname, option host-name, {FROM_ADDRESS})"),
-        format!("pick(option fqdn.hostname, pick(option host-name, {FROM_ADDRESS}))"),
+fn expression_decides_the_name() {
+    let statement = format!("ddns-hostname = pick(option agent.circuit-id, {FROM_ADDRESS});");
+    let name = r#"compute = 'first(relay.circuit-id, "IP-" + digits(address, 10, 8, "-"))'"#;
+    check(&statement, &[name, EXACT, "update DNS itself"]);
+    check(&format!("ignore client-updates; {statement}"), &[name, "!update DNS itself"]);
+    // Without DNS updates, the name is not used.
+    super::check(&statement, &["!compute", EXACT]);
+}
+
+#[test]
+fn name_that_cannot_be_computed_is_reported() {
+    for statement in [
+        r#"ddns-hostname = binary-to-ascii(10, 8, ".", leased-address);"#,
+        r#"class "c" { ddns-hostname = option host-name; }"#,
+        "ddns-hostname = config-option domain-name;",
     ] {
-        check(&format!("ddns-hostname = {value};"), &[generated, EXACT]);
+        check(statement, &[REPORTED, "dhcpd.conf:1: ddns-hostname = ", "!compute ="]);
     }
-    for value in [
-        FROM_ADDRESS.to_owned(),
-        format!("pick(option agent.circuit-id, {FROM_ADDRESS})"),
-        format!("pick(option host-name, {FROM_ADDRESS})"),
-        format!("pick(option host-name, option fqdn.hostname, {FROM_ADDRESS})"),
-        format!("pick(host-decl-name, option fqdn.hostname, option host-name, {FROM_ADDRESS})"),
-    ] {
-        let statement = format!("ddns-hostname = {value};");
-        check(&statement, &[generated, REPORTED, "dhcpd.conf:1: ddns-hostname = "]);
-        // Without DNS updates, the name is not used.
-        super::check(&statement, &[EXACT]);
-    }
+}
+
+#[test]
+fn name_of_a_host_declaration_is_filled_in() {
+    check(
+        "ddns-hostname = pick(host-decl-name, option host-name);
+         host www { hardware ethernet 2:0:0:0:0:1; }",
+        &["compute = \"option.host-name\"", "\"hostname\":\"www\"", EXACT],
+    );
 }
 
 #[test]
@@ -86,12 +93,14 @@ fn client_without_its_own_updates_cannot_choose_its_domain() {
 }
 
 #[test]
-fn dhcpv6_gets_no_generated_names() {
+fn dhcpv6_has_its_own_names() {
     let name = format!(
         "{DDNS} ddns-hostname = pick(option fqdn.hostname, option host-name, {FROM_ADDRESS});"
     );
-    check_pieces(dhcpd(None, &name, ["", ""]), &[REPORTED, "!generated ="]);
-    check_pieces(dhcpd(Some(&name), DDNS, ["", ""]), &["generated = \"\""]);
+    check_pieces(dhcpd(None, &name, ["", ""]), &[REPORTED, "!compute ="]);
+    let own = format!("{DDNS} ddns-hostname = pick(option fqdn.hostname, option host-name);");
+    check_pieces(dhcpd(None, &own, ["", ""]), &["compute = \"fqdn.hostname\""]);
+    check_pieces(dhcpd(Some(&name), DDNS, ["", ""]), &["name = \"client\""]);
     let domain = format!("{DDNS} option domain-name \"a.example\"; subnet6 fd00::/64 {{ }}");
     check_pieces(dhcpd(None, &domain, ["", ""]), &["Without `ddns-domainname`"]);
 }

@@ -29,9 +29,12 @@ fn extract_int_reads_only_the_leading_octets() {
         ("extract-int(packet(24, 4), 8) = 10", "giaddr[0..1] = 0x0a"),
         (
             "extract-int(pick(option agent.remote-id, hardware), 8) = 1",
-            "relay.remote-id starts-with 0x01 or (not exists relay.remote-id and htype = 1)",
+            "first(relay.remote-id, htype + chaddr)[0..1] = 0x01",
         ),
-        ("extract-int(suffix(option agent.circuit-id, 4), 16) = 20", ""),
+        (
+            "extract-int(suffix(option agent.circuit-id, 4), 16) = 20",
+            "relay.circuit-id[-4..][0..2] = 0x0014",
+        ),
         ("extract-int(option agent.circuit-id, 32) = 3232235521", ""),
         ("extract-int(option agent.circuit-id, 24) = 1", ""),
     ] {
@@ -119,7 +122,7 @@ fn space_with_an_unsupported_encoding_is_reported() {
 
 #[test]
 fn values_that_dhcpd_sent_differently_are_reported() {
-    for space in ["vendor", "vendor-class", "nwip", "isc"] {
+    for space in ["vendor-class", "nwip", "isc"] {
         check(
             &format!("option {space}.x code 20 = string; option {space}.x 01:01:61;"),
             &["NOT CARRIED OVER", "built-in option space", "!never sent"],
@@ -153,4 +156,32 @@ fn patterns_stop_at_a_nul_octet() {
     let reported = ["NOT CARRIED OVER", "first NUL octet", r#"relay.circuit-id contains "Gi""#];
     check(r#"class "c" { match if option agent.circuit-id ~= "Gi"; }"#, &reported);
     check(r#"if option agent.circuit-id ~= "Gi" { filename "a"; }"#, &reported);
+}
+
+#[test]
+fn computed_values_are_compared_as_they_are_written() {
+    for (condition, expected) in [
+        (
+            r#"binary-to-ascii(10, 16, "", substring(option agent.circuit-id, 4, 2)) = "3""#,
+            r#"digits(relay.circuit-id[4..6], 10, 16, "") = "3""#,
+        ),
+        ("substring(hardware, 1, 6) = option agent.remote-id", "chaddr[0..6] = relay.remote-id"),
+        (r#"concat(option host-name, "x") ~= "^a""#, r#"option.host-name + "x" starts-with "a""#),
+        ("packet(3, 1) = 02", "hops = 2"),
+        ("packet(28, 16) = 02", ""),
+        ("option host-name = unassigned", ""),
+    ] {
+        check_condition("", condition, expected);
+    }
+    check_false("", r#"concat("a", "b") = "ba""#);
+}
+
+#[test]
+fn two_missing_values_are_equal() {
+    check_condition(
+        "",
+        "option host-name = option user-class",
+        "option.host-name = option.user-class or (not exists option.host-name and not exists \
+         option.user-class)",
+    );
 }

@@ -11,7 +11,8 @@ const FIXED: &str = "host h { hardware ethernet 2:0:0:0:0:1; fixed-address 10.0.
 /// Returns the limits in all classes, in their order.
 fn limits(network: &str) -> Vec<&str> {
     let classes = network.split("[[class]]").skip(1).flat_map(str::lines);
-    classes.filter(|line| line.starts_with("addresses")).collect()
+    let limits = classes.filter(|line| line.starts_with("addresses") || line.starts_with("limit"));
+    limits.map(|line| line.trim_start_matches("limit = ")).collect()
 }
 
 fn check_exact(classes: &str, expected: &[&str]) {
@@ -35,71 +36,65 @@ fn limit_of_a_class_without_subclasses_stays() {
     check_exact(r#"class "c" { match if exists user-class; lease limit 4; }"#, &["addresses = 4"]);
 }
 
+const FOUR: &str = r#"{ addresses = 4, per = "c" }"#;
+const NINE: &str = r#"{ addresses = 9, per = "c" }"#;
+
 #[test]
 fn limit_applies_to_each_subclass() {
-    let class = |value, count| {
-        format!("class \"c\" {{ match {value}; lease limit 4; }} {}", subclasses(count))
-    };
-    check_exact(&class("option agent.remote-id", 500), &["addresses_per_remote_id = 4"]);
-    check_exact(&class("option agent.circuit-id", 500), &["addresses_per_circuit_id = 4"]);
-    check_exact(&class("option user-class", 1), &["addresses = 4"]);
-    check_exact(&class("option user-class", 3), &["addresses = 4"; 3]);
-    check(
-        &class("option user-class", 2),
-        &["match = 'member \"c\" and option.user-class = \"1\"'\naddresses = 4"],
-    );
-    check_reported(&class("option user-class", 500), "separate limit for each subclass");
+    for count in [1, 500, 1500] {
+        let class = r#"class "c" { match option user-class; lease limit 4; }"#;
+        check_exact(&format!("{class} {} {FIXED}", subclasses(count)), &[FOUR]);
+    }
 }
 
 #[test]
 fn subclass_can_have_its_own_limit() {
     let gold = r#"subclass "c" "gold" { lease limit 9; }"#;
-    let both = ["addresses_per_remote_id = 9", "addresses_per_remote_id = 4"];
-    for rule in ["match", "spawn with"] {
-        let class = |limit| format!("class \"c\" {{ {rule} option agent.remote-id; {limit} }}");
-        check_exact(&format!("{} {} {gold}", class("lease limit 4;"), subclasses(2)), &both);
-        check_exact(&format!("{} {} {gold}", class(""), subclasses(2)), &both[..1]);
+    for (rule, count) in [("match", 2), ("match", 1500), ("spawn with", 2), ("spawn with", 1500)] {
+        let class = |limit| {
+            format!(
+                "class \"c\" {{ {rule} option agent.remote-id; {limit} }} {} {gold}",
+                subclasses(count)
+            )
+        };
+        check_exact(&class("lease limit 4;"), &[NINE, FOUR]);
+        check_exact(&class(""), &[NINE]);
+        let others = if count == 2 {
+            "relay.remote-id != \"gold\""
+        } else {
+            "not member \"c-with-limit-9\""
+        };
+        check(&class("lease limit 4;"), &[&format!("member \"c\" and {others}'\nlimit = {FOUR}")]);
     }
 }
 
 #[test]
-fn limit_per_line_needs_all_leases_of_the_line_in_the_class() {
-    let class = |condition| {
-        format!("class \"c\" {{ {condition} spawn with option agent.remote-id; lease limit 1; }}")
-    };
-    let limit = "addresses_per_remote_id = 1";
-    check_exact(&class(""), &[limit]);
-    check_exact(&class("match if substring(option agent.remote-id, 0, 1) = 02;"), &[limit]);
-    check_reported(&class("match if exists agent.circuit-id;"), "clients outside the class");
-    check_reported(&format!("{} {FIXED}", class("")), "hosts with a fixed address");
-    let routers = class("match if option vendor-class-identifier = \"router\";");
-    check_reported(&routers, "clients outside the class");
-    let pool = "pool { range 10.0.0.9; allow members of \"c\"; }";
-    check(&format!("{routers} subnet 10.0.0.0 netmask 255.0.0.0 {{ {pool} }}"), &[limit]);
-}
-
-#[test]
-fn limit_per_circuit_id_is_listed_as_a_difference() {
-    check(
-        r#"class "c" { spawn with option agent.circuit-id; lease limit 2; }"#,
-        &["addresses_per_circuit_id = 2", "separately for each", "!NOT CARRIED OVER"],
-    );
-}
-
-#[test]
-fn limit_with_a_computed_key_is_reported() {
-    for value in [
-        "substring(option agent.circuit-id, 0, 5)",
-        "substring(option agent.remote-id, 2, 255)",
-        "suffix(option agent.remote-id, 6)",
-        "lcase(option agent.remote-id)",
-        "concat(option agent.remote-id, option agent.circuit-id)",
-        "pick-first-value(option agent.remote-id, hardware)",
-        "option agent.subscriber-id",
+fn value_of_spawn_with_becomes_the_key() {
+    for (value, key) in [
+        ("substring(option agent.circuit-id, 0, 5)", "relay.circuit-id[0..5]"),
+        ("suffix(option agent.remote-id, 6)", "relay.remote-id[-6..]"),
+        ("lcase(option agent.remote-id)", "lower(relay.remote-id)"),
+        ("pick(option agent.remote-id, hardware)", "first(relay.remote-id, htype + chaddr)"),
     ] {
-        let class = format!("class \"c\" {{ spawn with {value}; lease limit 1; }}");
-        check_reported(&class, "`spawn with`");
+        let class = format!(
+            "class \"c\" {{ match if exists user-class; spawn with {value}; lease limit 4; }}"
+        );
+        check(&class, &[&format!("value = \"{key}\""), FOUR, "Everything was carried over."]);
     }
+}
+
+#[test]
+fn limit_without_room_for_its_key_is_reported() {
+    let class = |n| {
+        format!(
+            "class \"c{n}\" {{ match if option user-class = \"{n}\"; lease limit 1;
+             spawn with substring(option agent.circuit-id, {n}, 1); }}"
+        )
+    };
+    check(
+        &String::from_iter((0..9).map(class)),
+        &["only 8 keys", "class \"c8\" { lease limit 1; }"],
+    );
 }
 
 #[test]
@@ -150,5 +145,5 @@ fn limits_of_overlapping_classes_are_reported() {
 fn dhcpv6_limits_are_reported() {
     let class =
         "class \"c\" { match option dhcp6.client-id; } subclass \"c\" 0:1 { lease limit 2; }";
-    check_pieces(dhcpd(None, class, ["", ""]), &["`addresses_per_line`", "!addresses6 ="]);
+    check_pieces(dhcpd(None, class, ["", ""]), &["does not enforce", "!addresses6 ="]);
 }

@@ -28,7 +28,6 @@ impl Importer<'_> {
     pub(super) fn report_differences(&mut self) {
         self.report_shared_networks();
         self.report_address_pools();
-        self.report_preferred_lifetimes();
     }
 
     fn report_shared_networks(&mut self) {
@@ -72,7 +71,7 @@ impl Importer<'_> {
         }
     }
 
-    fn report_preferred_lifetimes(&mut self) {
+    pub(super) fn report_preferred_lifetimes(&mut self) {
         let is_set_anywhere = self.all_steps().any(sets_preferred);
         // For each block and those around it: whether some clients get the setting, and whether all do.
         let mut reach: Vec<(bool, bool)> = Vec::new();

@@ -4,9 +4,9 @@ use super::parameter::NO_EFFECT;
 use super::resolve::settings;
 use crate::hosts::{Host, HostKey, KeyKind};
 use crate::isc::Importer;
-use crate::isc::hosts::HostDraft;
+use crate::isc::hosts::{HostDraft, Origin, OwnPool};
 use crate::isc::options::DHCP6;
-use crate::isc::scope::BlockIndex;
+use crate::isc::scope::{BlockIndex, Level};
 use crate::isc::statement::Statement;
 use crate::v6::hosts::key_of_option;
 use crate::v6::parameters::{Parameters6, SECONDS_MAX};
@@ -75,16 +75,41 @@ impl Importer<'_> {
 
     pub(super) fn resolve_hosts6(&mut self) -> Vec<Host> {
         let index = self.subnet_index();
-        let drafts = [&mut self.hosts, &mut self.members].map(std::mem::take);
-        let drafts = drafts.into_iter().flatten().filter(|draft| !draft.host.keys.is_empty());
-        let (ignored, applied): (Vec<_>, Vec<_>) = drafts.partition(|draft| draft.is_ipv4_only);
-        let mut hosts =
-            Vec::from_iter(applied.into_iter().map(|it| self.resolve_host6(it, &index)));
+        let drafts = self.with_members().into_iter().filter(|draft| !draft.host.keys.is_empty());
+        let (ignored, applied): (Vec<_>, Vec<_>) =
+            drafts.partition(|draft| matches!(draft.origin, Origin::Ipv4Only));
+        let mut hosts = Vec::new();
+        for mut draft in applied {
+            let origin = std::mem::replace(&mut draft.origin, Origin::Declared);
+            let host = self.resolve_host6(draft, &index);
+            match origin {
+                Origin::Class(pools) => hosts.extend(self.with_pools(host, pools, &index)),
+                _ => hosts.push(host),
+            }
+        }
         if !ignored.is_empty() {
             let mut used = hosts.iter().flat_map(|host| host.keys.iter().cloned()).collect();
             hosts.extend(ignored.into_iter().filter_map(|it| self.known_only(it.host, &mut used)));
         }
         hosts
+    }
+
+    /// Returns the host that stands for a class, and a copy for each link on which it has pools.
+    fn with_pools(&self, host: Host, pools: Vec<OwnPool>, index: &SubnetIndex) -> Vec<Host> {
+        let mut local: BTreeMap<_, Host> = BTreeMap::new();
+        for pool in pools {
+            let OwnPool::Ipv6 { subnet, lease } = pool else { continue };
+            let block = index.blocks.get(&subnet).copied();
+            let outer = block.and_then(|block| self.blocks.0[block].outer);
+            let link =
+                outer.filter(|outer| self.blocks.0[*outer].level == Level::Network).or(block);
+            let own =
+                local.entry(link).or_insert_with(|| host.clone()).ipv6.get_or_insert_default();
+            (own.subnet, own.is_of_one_link) = (Some(subnet), true);
+            own.leases.push(lease);
+        }
+        let is_needed = local.is_empty() || host.has_settings() || !host.classes.is_empty();
+        local.into_values().chain(is_needed.then_some(host)).collect()
     }
 
     /// Returns a host without settings, unless other hosts already make its client known.
@@ -132,8 +157,9 @@ impl Importer<'_> {
             around = self.groups_around(outer, &host.place, &shown);
         }
         let all = self.blocks.steps_of(&around).chain(&steps);
+        let dns_name = all.clone().rev().find_map(|step| step.values.dns_name.as_ref()?.constant());
         host.host_name =
-            all.clone().rev().find_map(|it| it.values.dns_name.clone()).or(host.host_name);
+            dns_name.map(|name| String::from_utf8_lossy(name).into_owned()).or(host.host_name);
         let own = settings(all);
         if !own.when.is_empty() || !own.common.clients.is_empty() {
             let advice = "The conditional settings of this host, and the client rules that it \

@@ -22,7 +22,7 @@ use crate::v6::{Pool6, Subnet6, parse_prefix, parse_range};
 /// The IPv6 declarations that have been read, without their settings.
 #[derive(Default)]
 pub(super) struct Declared6 {
-    subnets: Vec<Subnet6>,
+    pub(super) subnets: Vec<Subnet6>,
     server_duids: Vec<Vec<u8>>,
 }
 

@@ -1,5 +1,6 @@
 //! Statements with settings, as `dhcpd -6` understands them.
 
+use crate::isc::lexer::Token;
 use crate::isc::options::{Carrier, DHCP6};
 use crate::isc::parameter::{client, client_rules, seconds};
 use crate::isc::scope::{Level, Values};
@@ -67,7 +68,9 @@ impl Importer<'_> {
             [word, value, _] if advice::is_harmless(word, value) => (Unneeded, advice::AS_USUAL),
             ["option", "space", _] => return self.set(statement, scope, level),
             // These are the DUID of a host, and its name in DNS.
-            ["option", "dhcp-client-identifier" | "host-name", _] if level == Level::Host => {
+            ["option", "dhcp-client-identifier" | "host-name", _]
+                if level == Level::Host && !statement.tokens.contains(&Token::Sign('(')) =>
+            {
                 return self.set(statement, scope, level);
             }
             ["option", "dhcp-renewal-time" | "dhcp-rebinding-time", _] => {
@@ -129,18 +132,21 @@ impl Importer<'_> {
         if let Some(advice) = protocol_advice(OptionCode(code)).filter(|_| enterprise.is_none()) {
             return Err(advice.to_owned());
         }
-        let octets = self.option_value(&known, statement.tokens.get(2..).unwrap_or_default())?;
+        let value = self.option_value(&known, statement.tokens.get(2..).unwrap_or_default())?;
+        if enterprise.is_none() {
+            self.check_option(statement, &known, &value)?;
+        }
         if enterprise.is_some() {
             self.report_widths(&known.space, &statement.place, &statement.shown());
         }
-        match (enterprise, OptionCode(code), &octets[..]) {
-            (None, OptionCode::PREFERENCE, [value]) => {
+        match (enterprise, OptionCode(code), value.constant()) {
+            (None, OptionCode::PREFERENCE, Some([value])) => {
                 client(scope, level, "preference", (*value).into())
             }
             _ => scope.ipv6.get_or_insert_default().options.set(
                 enterprise,
                 code,
-                octets,
+                value,
                 Sending::Usual,
             ),
         }

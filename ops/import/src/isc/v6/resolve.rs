@@ -34,7 +34,7 @@ pub(super) fn settings<'s>(steps: impl DoubleEndedIterator<Item = &'s Step>) -> 
 
 impl Blocks {
     /// Returns the steps of these blocks in their order.
-    pub(super) fn steps_of(
+    pub(in crate::isc) fn steps_of(
         &self,
         blocks: &[BlockIndex],
     ) -> impl DoubleEndedIterator<Item = &Step> + Clone {
@@ -48,6 +48,8 @@ impl Importer<'_> {
         let mut network = Network6::new(&FileLine { file: config.into(), line: 1 });
         self.finish_dns_names();
         network.parameters = self.global_settings();
+        self.report_preferred_lifetimes();
+        let classes = self.resolve_classes();
         for (subnet, (block, pools)) in self.ipv6.subnets.iter_mut().zip(&self.subnet_blocks) {
             subnet.parameters = settings(self.blocks.steps_of(&self.blocks.chain(*block)[1..]));
             for (pool, block) in subnet.pools.iter_mut().zip(pools) {
@@ -55,8 +57,9 @@ impl Importer<'_> {
             }
         }
         self.report_differences();
-        for draft in self.take_classes() {
-            network.classes.append(&mut self.resolve_class(draft));
+        network.classes.append(&mut self.generated.first);
+        for (draft, class) in classes {
+            network.classes.append(&mut self.resolve_class(draft, class.condition));
         }
         network.classes.append(&mut self.generated.last);
         network.hosts = self.resolve_hosts6();
@@ -92,23 +95,21 @@ impl Importer<'_> {
     ) -> Vec<BlockIndex> {
         let (groups, others): (Vec<_>, Vec<_>) = (self.blocks.chain(outer).into_iter().skip(1))
             .partition(|at| self.blocks.0[*at].level.has_only_hosts());
-        let mut others =
-            others.iter().map(|at| &self.blocks.0[*at]).filter(|it| !it.steps.is_empty());
-        if others.any(|block| self.subnet_blocks.len() > 1 || block.level == Level::Pool) {
+        if self.gives_settings_elsewhere(&others) {
             self.report.changed(place, shown, INHERITED);
         }
         groups
     }
 
+    /// True if a class or host inside these blocks could take their settings to another lease.
+    pub(in crate::isc) fn gives_settings_elsewhere(&self, blocks: &[BlockIndex]) -> bool {
+        let mut blocks =
+            blocks.iter().map(|at| &self.blocks.0[*at]).filter(|block| !block.steps.is_empty());
+        blocks.any(|block| self.subnet_blocks.len() > 1 || block.level == Level::Pool)
+    }
+
     /// Returns a class, followed by one for each of its conditional settings.
-    fn resolve_class(&mut self, mut draft: ClassDraft) -> Vec<Class> {
-        if draft.first_limit().is_some() {
-            let advice = "This `lease limit` was not imported. To limit the DHCPv6 leases of each \
-                subscriber line, set `addresses_per_line` and `prefixes_per_line` in the \
-                [[class]] section. `addresses6` and `prefixes` limit the class as a whole.";
-            self.report.missing(&draft.place, "lease limit", advice);
-        }
-        let condition = self.membership(&mut draft);
+    fn resolve_class(&mut self, draft: ClassDraft, condition: Condition) -> Vec<Class> {
         let ClassDraft { name, place, shown, outer, steps, .. } = draft;
         let groups = self.groups_around(outer, &place, &shown);
         let mut own = settings(self.blocks.steps_of(&groups).chain(&steps));

@@ -5,7 +5,9 @@ use crate::kea::Importer;
 use crate::kea::object::{KeaObject, Scope};
 use crate::kea::options::Values;
 use crate::kea::timers::{VALID_SECONDS, lifetime};
-use crate::options::{OptionData, OptionSetting, Options, Sending, SubOptions, encode_sub_options};
+use crate::options::{
+    OptionData, OptionSetting, Options, Sending, SubOptions, decode_sub_options, encode_sub_options,
+};
 use crate::parameters::{Boot, LeaseTimes, Parameters, When};
 use crate::report::Weight::Missing;
 use server_wire::PART_LEN_MAX;
@@ -51,7 +53,7 @@ impl Importer<'_> {
             // The reader has checked the range of DHCPv4 codes.
             let code = code as u8;
             let Some(enterprise) = enterprise else {
-                let table = (code == 43).then(|| sub_options(&entry.octets)).flatten();
+                let table = (code == 43).then(|| decode_sub_options(&entry.octets)).flatten();
                 let data = table.map_or(OptionData::Octets(entry.octets), OptionData::Vendor);
                 options.insert(code, OptionSetting { data, sending: entry.sending });
                 continue;
@@ -71,17 +73,6 @@ impl Importer<'_> {
         }
         options
     }
-}
-
-/// Splits a value into sub-options, if encoding them gives the same octets.
-fn sub_options(octets: &[u8]) -> Option<SubOptions> {
-    let (mut table, mut rest) = (SubOptions::new(), octets);
-    while let [code @ 1..=254, len, tail @ ..] = rest {
-        let value;
-        (value, rest) = tail.split_at_checked(usize::from(*len))?;
-        table.insert(*code, value.to_vec().into());
-    }
-    (encode_sub_options(&table) == octets).then_some(table)
 }
 
 fn lease_times(object: KeaObject<'_>, outer: &Scope<'_>) -> LeaseTimes {

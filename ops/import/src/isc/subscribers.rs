@@ -1,0 +1,156 @@
+//! Turns one class per subscriber, and its pools of one address or prefix, into a host.
+
+use super::Importer;
+use super::classes::ClassDraft;
+use super::hosts::{HostDraft, Origin, OwnPool};
+use super::levels::INHERITED;
+use super::members::summary;
+use super::scope::{GLOBAL, Step};
+use crate::condition::Condition;
+use crate::keys::KeyId;
+use crate::network::Subnet;
+use crate::subscribers::differences::Moved;
+use crate::subscribers::{Candidate, PoolUse, Subscriber, Uses, fold};
+use replication_ledger::Prefix6;
+use std::collections::{BTreeMap, BTreeSet};
+
+impl Importer<'_> {
+    /// Replaces the classes that a key can tell apart. Returns the settings that have moved.
+    pub(super) fn fold_classes(&mut self, drafts: &mut Vec<ClassDraft>) -> Vec<Moved> {
+        let subscribers = self.find_subscribers(drafts);
+        let mut pools =
+            self.take_own_pools(subscribers.iter().flat_map(|one| &one.pools).collect());
+        let mut slots: Vec<Option<ClassDraft>> = drafts.drain(..).map(Some).collect();
+        let mut families: BTreeMap<KeyId, (Vec<usize>, Vec<HostDraft>)> = BTreeMap::new();
+        let mut reported = BTreeSet::new();
+        for Subscriber { class, key, host, pools: own } in subscribers {
+            let Some(draft) = slots[class].take() else { continue };
+            // Only the groups around it give their settings to a host on every link.
+            let (groups, others): (Vec<_>, Vec<_>) =
+                (self.blocks.chain(draft.outer).into_iter().skip(1))
+                    .partition(|at| self.blocks.0[*at].level.has_only_hosts());
+            if reported.insert(draft.outer) && self.gives_settings_elsewhere(&others) {
+                self.report.changed(&draft.place, &draft.shown, INHERITED);
+            }
+            let steps = self.blocks.steps_of(&groups).cloned().chain(draft.steps).collect();
+            let origin = Origin::Class(own.iter().filter_map(|at| pools.remove(at)).collect());
+            let (positions, hosts) = families.entry(key).or_default();
+            positions.push(class);
+            hosts.push(HostDraft { host, outer: GLOBAL, steps, origin });
+        }
+        let mut moved = Vec::new();
+        for (key, (positions, mut hosts)) in families {
+            let (first, place) = (positions[0], hosts[0].host.place.clone());
+            let condition = self.network.keys.get(key).condition.clone();
+            let mut own = Moved::new(&hosts[0].host.name, &place, Some(&condition));
+            let groups = self.alike(&Vec::from_iter(hosts.iter().map(|host| &host.steps[..])), 2);
+            for (host, position) in hosts.iter().zip(positions) {
+                own.add(&summary(&host.steps), position, groups.as_ref().map(|_| first));
+            }
+            moved.push(own);
+            if let Some(groups) = groups.filter(|groups| !groups.is_empty()) {
+                slots[first] = Some(self.class_of_groups(&mut hosts, &groups, first));
+            }
+            self.members.append(&mut hosts);
+        }
+        drafts.extend(slots.into_iter().flatten());
+        moved
+    }
+
+    fn find_subscribers(&mut self, drafts: &[ClassDraft]) -> Vec<Subscriber> {
+        let candidates = drafts.iter().map(|draft| {
+            let is_plain = draft.compared().is_none() && draft.limit.is_none();
+            let condition = draft.condition.as_ref().filter(|_| is_plain);
+            Candidate {
+                name: &draft.name,
+                place: &draft.place,
+                condition: condition.unwrap_or(&Condition::Nobody),
+            }
+        });
+        let mut pools = Subnet::pool_uses(&mut self.network.subnets);
+        for (position, (subnet, (_, blocks))) in
+            self.ipv6.subnets.iter_mut().zip(&self.subnet_blocks).enumerate()
+        {
+            for (pool, block) in subnet.pools.iter_mut().zip(blocks) {
+                let is_plain = block.is_none_or(|block| self.blocks.0[block].steps.is_empty());
+                let is_single = is_plain && pool.range.first == pool.range.last;
+                let single_in =
+                    is_single.then_some(2 * position + usize::from(pool.length.is_some()));
+                pools.push(PoolUse { classes: &mut pool.classes, single_in });
+            }
+        }
+        let mut last = std::mem::take(&mut self.generated.last);
+        let uses =
+            Uses { pools, conditions: last.iter_mut().map(|class| &mut class.condition).collect() };
+        let keys = (&mut self.network.keys, self.names.is_ipv6);
+        let subscribers = fold(&Vec::from_iter(candidates), uses, keys, &mut self.generated);
+        self.generated.last = last;
+        subscribers
+    }
+
+    /// Removes the pools with these positions among all pools.
+    fn take_own_pools(&mut self, taken: BTreeSet<&usize>) -> BTreeMap<usize, OwnPool> {
+        let (mut blocks, mut positions) = (BTreeMap::new(), 0..);
+        for (subnet, pools) in &mut self.subnet_blocks {
+            pools.retain(|pool| {
+                let position = positions.next().filter(|position| taken.contains(position));
+                blocks.extend(position.map(|position| (position, (*subnet, *pool))));
+                position.is_none()
+            });
+        }
+        let (mut own, mut positions) = (BTreeMap::new(), 0..);
+        for subnet in &mut self.ipv6.subnets {
+            subnet.pools.retain(|pool| {
+                let position = positions.next().filter(|position| taken.contains(position));
+                let lease = Prefix6::new(pool.range.first, pool.length.unwrap_or(128));
+                own.extend(
+                    position
+                        .map(|position| (position, OwnPool::Ipv6 { subnet: subnet.prefix, lease })),
+                );
+                position.is_none()
+            });
+        }
+        for (position, (subnet, pool)) in self.network.take_pools(taken) {
+            let (prefix, (block, pool_block)) =
+                (self.network.subnets[subnet].prefix, blocks[&position]);
+            let steps = self.blocks.steps_of(pool_block.as_slice()).cloned().collect();
+            own.insert(
+                position,
+                OwnPool::Ipv4 { subnet: (prefix, block), address: pool.first, steps },
+            );
+        }
+        own
+    }
+
+    /// Moves the steps of these hosts into one class, so that they keep the precedence of a class.
+    fn class_of_groups(
+        &mut self,
+        hosts: &mut [HostDraft],
+        groups: &[Vec<usize>],
+        position: usize,
+    ) -> ClassDraft {
+        let (name, place) =
+            (self.generated.free_name("subscriber-settings"), hosts[0].host.place.clone());
+        let mut draft =
+            ClassDraft::new(name.clone(), &place, format!("class {name}"), (GLOBAL, position));
+        for group in groups {
+            let steps: Vec<Step> = hosts[group[0]].steps.clone();
+            let guard = match groups.len() {
+                1 => Condition::ALWAYS,
+                _ => self.mark(
+                    hosts,
+                    group,
+                    &format!("subscribers-{}", steps[0].place.line),
+                    &steps[0].place,
+                ),
+            };
+            draft.steps.extend(steps.into_iter().map(|step| step.within(&guard)));
+            for member in group {
+                hosts[*member].steps.clear();
+                hosts[*member].host.classes.insert(name.clone());
+            }
+        }
+        draft.is_generated = true;
+        draft
+    }
+}

@@ -1,0 +1,126 @@
+//! Tests of configurations with a subclass or a class for each subscriber.
+
+use super::check;
+use crate::fixture::check_pieces;
+use crate::v6::tests::dhcpd;
+
+const EVERYTHING: &str = "Everything was carried over.";
+const PORTS: &str = r#"class "ports" { match option agent.circuit-id; }"#;
+
+fn repeat(count: usize, each: impl Fn(usize) -> String) -> String {
+    (0..count).map(each).collect::<Vec<_>>().join("\n")
+}
+
+fn subclasses(count: usize, body: impl Fn(usize) -> String) -> String {
+    repeat(count, |n| format!("subclass \"ports\" \"p{n}\" {{ {} }}", body(n)))
+}
+
+fn subnet(body: &str) -> String {
+    format!("subnet 10.0.0.0 netmask 255.0.0.0 {{ {body} }}")
+}
+
+fn own_pools(class_body: &str, pool_body: &str) -> String {
+    repeat(100, |n| {
+        format!(
+            "class \"c{n}\" {{ match if substring(option agent.circuit-id, 2, 3) = \"{n:03}\"; {class_body} }}
+             pool {{ range 10.0.1.{n}; allow members of \"c{n}\"; {pool_body} }}"
+        )
+    })
+}
+
+#[test]
+fn many_subclasses_become_hosts_of_a_key() {
+    let class = PORTS.replace("{", "{ match if exists user-class;");
+    check(
+        &format!("{class} {}", subclasses(1001, |_| String::new())),
+        &[
+            "value = \"relay.circuit-id\"\nmatch = \"exists option.user-class\"",
+            r#"{"name":"p7","key":["ports=p7"],"classes":["ports"]}"#,
+            EVERYTHING,
+        ],
+    );
+}
+
+#[test]
+fn shared_settings_of_subclasses_stay_in_classes() {
+    let plans = subclasses(1001, |n| ["filename \"gold\";", "deny booting;"][n % 2].to_owned());
+    let pieces =
+        ["boot = { file = \"gold\" }", "ignore = true", "!\"boot\"", "!\"blocked\"", EVERYTHING];
+    check(&format!("{PORTS} {plans} {}", subnet("")), &pieces);
+}
+
+#[test]
+fn individual_settings_move_to_hosts() {
+    let files = format!("{PORTS} {}", subclasses(100, |n| format!("filename \"{n}.cfg\";")));
+    check(&files, &[r#""key":["ports=p7"],"boot":{"file":"7.cfg"}"#, EVERYTHING]);
+    let earlier = r#"class "pxe" { match if exists user-class; filename "pxe"; }"#;
+    check(&format!("{earlier} {files}"), &["can now take precedence"]);
+    check(&format!("{files} {earlier}"), &[EVERYTHING]);
+    let host = "host h { hardware ethernet 2:0:0:0:0:1; }";
+    check(&format!("{files} {host}"), &["only its first matching host"]);
+}
+
+#[test]
+fn sub_options_of_a_subclass_extend_those_of_its_class() {
+    let class = r#"option space z; option z.a code 1 = text; option z.b code 2 = text;
+        class "ports" { match option agent.circuit-id; vendor-option-space z; option z.a "all"; }"#;
+    check(
+        &format!("{class} {}", subclasses(30, |n| format!("option z.b \"{n}\";"))),
+        &[r#"{"vendor-specific-information":{"a":"all","b":"29"}}"#, "!NOT CARRIED OVER"],
+    );
+}
+
+#[test]
+fn members_of_subclasses_stay_unknown() {
+    let pool = subnet("pool { range 10.0.0.9; deny unknown-clients; }");
+    let host = "host h { hardware ethernet 2:0:0:0:0:1; }";
+    check(
+        &format!("{PORTS} {} {pool} {host}", subclasses(1001, |_| String::new())),
+        &["match = 'member \"declared-hosts\"'", r#""classes":["declared-hosts"]"#, EVERYTHING],
+    );
+}
+
+#[test]
+fn class_with_a_pool_of_one_address_becomes_a_host() {
+    let denied = repeat(100, |n| format!("deny members of \"c{n}\";"));
+    check(
+        &subnet(&format!(
+            "{} pool {{ range 10.0.2.1 10.0.2.9; {denied} }}",
+            own_pools("filename \"a\";", "")
+        )),
+        &[
+            "value = \"relay.circuit-id[2..5]\"",
+            r#"{"name":"c7","key":["subscriber=007"],"address":["10.0.1.7"],"classes":["subscriber-settings","subscribers"]}"#,
+            "match = 'not member \"subscribers\"'",
+            "name = \"subscriber-settings\"\nboot = { file = \"a\" }",
+            "!bootp",
+            EVERYTHING,
+        ],
+    );
+}
+
+#[test]
+fn settings_of_such_a_pool_stay_on_its_link() {
+    let host = r#""subnet":"10.0.0.0/8","key":["subscriber=007"],"address":["10.0.1.7"],"boot""#;
+    check(&subnet(&own_pools("", "filename \"a\";")), &[host, "other devices on this link"]);
+}
+
+#[test]
+fn dhcpv6_classes_with_their_own_prefixes_become_hosts() {
+    let classes = repeat(100, |n| {
+        format!("class \"c{n}\" {{ match if v6relay(1, option dhcp6.interface-id) = \"p{n}\"; }}")
+    });
+    let pools = repeat(100, |n| {
+        format!("pool6 {{ prefix6 fd01:{n}:: fd01:{n}:: /48; allow members of \"c{n}\"; }}")
+    });
+    check_pieces(
+        dhcpd(None, &format!("{classes} subnet6 fd00::/64 {{ {pools} }}"), ["", ""]),
+        &[
+            "family = \"ipv6\"",
+            r#""key":["subscriber=p7"]"#,
+            r#""prefix":["fd01:7::/48"]"#,
+            "![[class]]",
+            "!left out",
+        ],
+    );
+}
