@@ -111,6 +111,15 @@ impl Leases {
         }
     }
 
+    /// Gives the leases of these addresses the option 82 that their clients must have sent.
+    pub(crate) fn add_lines(&mut self, lines: BTreeMap<Ipv4Addr, Vec<u8>>) {
+        for (address, information) in lines.into_iter().filter(|(_, octets)| !octets.is_empty()) {
+            if let Some(lease) = self.by_address.get_mut(&address) {
+                lease.relay_agent_information.get_or_insert(information.into());
+            }
+        }
+    }
+
     /// Returns the lines of the IPv6 lease file, by address.
     pub fn lines6(&self) -> impl ExactSizeIterator<Item = String> {
         self.ipv6.iter().map(|(prefix, lease)| lease.line(*prefix))

@@ -19,9 +19,16 @@ pub const GENERATED_CLASSES_MAX: usize = 128;
 pub const CASES_MAX: usize = 24;
 /// The most combinations of conditions that are tried to find these values.
 pub const TRIALS_MAX: usize = 1024;
-/// The most tags of dnsmasq hosts that become classes. With more, each host gets its own options.
+/// The most tags of dnsmasq hosts, and of subscribers, that become classes. With more, each host
+/// gets its own options.
 pub const HOST_TAG_CLASSES_MAX: usize = 10;
-/// The most ranges in which the options of a dnsmasq host without an address are compared.
+/// The most combinations of identifiers that one dnsmasq line may select.
+pub const COMBINATIONS_MAX: usize = 256;
+/// The most subscribers of a dnsmasq range whose class is reused on other links.
+pub const SUBSCRIBERS_PER_LINK_CLASS_MAX: usize = 8;
+/// The classes that the pools of dnsmasq subscribers leave for other purposes.
+pub const SPARE_CLASSES: usize = 32;
+/// The most kinds of ranges in which the options of a dnsmasq host without an address are compared.
 pub const COMPARED_RANGES_MAX: usize = 16;
 /// The most classes that stay if hosts can replace them, and the most classes for the settings that
 /// several subscribers share.

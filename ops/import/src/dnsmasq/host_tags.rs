@@ -14,14 +14,28 @@ use crate::prefix::Prefix;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
+/// The shared ranges, in groups within which a private tag has the same effect.
+pub(super) struct Comparison<'r> {
+    groups: Vec<Vec<&'r Range>>,
+    /// The private tags whose effect could not be determined for each link.
+    unplaced: BTreeSet<String>,
+}
+
 /// The links on which a host has other settings, each named by one of its subnets.
 type Exceptions = Vec<(Prefix, Parameters)>;
 
 impl Importer<'_> {
     /// Returns these tags if they are many. All other tags of hosts become classes.
-    pub(super) fn private_tags(&mut self, hosts: &[Host]) -> BTreeSet<String> {
+    /// `of_subscribers` are private to other hosts, so a line cannot have both kinds.
+    pub(super) fn private_tags(
+        &mut self,
+        hosts: &[Host],
+        of_subscribers: &BTreeSet<String>,
+    ) -> BTreeSet<String> {
         let mut private = BTreeSet::from_iter(hosts.iter().flat_map(|host| host.classes.clone()));
-        let filters = self.ranges.iter().map(|range| &range.filter);
+        let options = self.options.filters().map(|(_, filter)| filter);
+        let options = options.filter(|filter| filter.mentions(of_subscribers));
+        let filters = self.ranges.iter().map(|range| &range.filter).chain(options);
         let filters =
             filters.chain(self.ignored.iter().map(|it| &it.1)).chain(self.tags.rule_filters());
         for tag in filters.flat_map(Filter::names).chain(self.tags.set_by_lines()) {
@@ -45,19 +59,19 @@ impl Importer<'_> {
         hosts: &mut Vec<Host>,
         private: &BTreeSet<String>,
         subnets: &Subnets<'_>,
+        comparison: &mut Comparison<'_>,
     ) {
         let indexes =
             BTreeMap::from_iter(subnets.iter().map(|(it, own)| (*it, HostRanges::new(own))));
-        let (mut entries, mut unplaced) = (Vec::new(), BTreeSet::new());
+        let mut entries = Vec::new();
         for host in hosts.iter_mut() {
             let index = host.subnet.and_then(|prefix| indexes.get(&prefix));
-            let (own, exceptions) = self.resolve_tags(host, private, index, subnets, &mut unplaced);
+            let (own, exceptions) = self.resolve_tags(host, private, index, comparison);
             for (prefix, own) in exceptions {
                 entries.push((Host { subnet: Some(prefix), ..host.clone() }, own));
             }
             self.settle_host(host, own);
         }
-        self.report_unplaced(&unplaced, subnets);
         // The added entries come last, so that they use only the classes that are left.
         let mut taken = BTreeSet::new();
         for host in hosts.iter().filter(|_| !entries.is_empty()) {
@@ -74,7 +88,7 @@ impl Importer<'_> {
         }
     }
 
-    fn settle_host(&mut self, host: &mut Host, mut own: Parameters) {
+    pub(super) fn settle_host(&mut self, host: &mut Host, mut own: Parameters) {
         own.leave_out_timers(&host.place, &mut self.report);
         self.generated.for_host(host, own.within(&host.parameters), &mut self.report);
     }
@@ -90,8 +104,7 @@ impl Importer<'_> {
         host: &mut Host,
         private: &BTreeSet<String>,
         ranges: Option<&HostRanges<'_>>,
-        subnets: &Subnets<'_>,
-        unplaced: &mut BTreeSet<String>,
+        comparison: &mut Comparison<'_>,
     ) -> (Parameters, Exceptions) {
         if host.classes.is_disjoint(private) {
             return Default::default();
@@ -105,20 +118,22 @@ impl Importer<'_> {
             Some((ranges, address)) => {
                 (self.of_host_tags(&ranges.of(*address), had, &host.place), Vec::new())
             }
-            None => self.in_any_range(host, had, subnets, unplaced),
+            None => self.in_any_range(host, had, comparison),
         }
     }
 
     /// Returns the settings of a host without an address. If they cannot be determined for each
-    /// link, adds its private tags to `unplaced`.
-    fn in_any_range(
+    /// link, records its private tags as unplaced.
+    pub(super) fn in_any_range(
         &mut self,
         host: &Host,
         had: [&[&str]; 2],
-        subnets: &Subnets<'_>,
-        unplaced: &mut BTreeSet<String>,
+        comparison: &mut Comparison<'_>,
     ) -> (Parameters, Exceptions) {
-        if let Some(mut links) = self.on_each_link(host, had, subnets) {
+        if had[0] == had[1] {
+            return Default::default();
+        }
+        if let Some(mut links) = self.on_each_link(host, had, &comparison.groups) {
             let count = |own: &&Parameters| links.iter().filter(|it| it.1 == **own).count();
             let usual =
                 links.iter().rev().map(|it| &it.1).max_by_key(count).cloned().unwrap_or_default();
@@ -130,12 +145,15 @@ impl Importer<'_> {
             hosts.jsonl.";
         self.report.changed(&host.place, &format!("host {}", host.name), advice);
         let [shared, all] = had;
-        unplaced.extend(all.iter().filter(|tag| !shared.contains(tag)).map(|tag| tag.to_string()));
+        comparison
+            .unplaced
+            .extend(all.iter().filter(|tag| !shared.contains(tag)).map(|tag| tag.to_string()));
         (self.of_host_tags(&[], had, &host.place), Vec::new())
     }
 
     /// Reports each line that combines one of these host tags with a tag of a range or interface.
-    fn report_unplaced(&mut self, unplaced: &BTreeSet<String>, subnets: &Subnets<'_>) {
+    pub(super) fn report_unplaced(&mut self, comparison: Comparison<'_>, subnets: &Subnets<'_>) {
+        let unplaced = self.tags.with_derived(comparison.unplaced);
         let of_links = self.tags.with_derived(self.link_tags(subnets.values().flatten().copied()));
         let advice = "This line depends on both a host without an address and a range or \
             interface. For that host, the line was dropped if it requires the range or interface \
@@ -143,28 +161,61 @@ impl Importer<'_> {
             an address and import again. If its options differ only between links, add one entry \
             for each `subnet` to hosts.jsonl.";
         for (place, filter) in self.options.filters() {
-            if filter.mentions(unplaced) && filter.mentions(&of_links) {
-                self.report.missing(place, &format!("tag:{}", filter.0.join(",tag:")), advice);
+            if filter.mentions(&unplaced) && filter.mentions(&of_links) {
+                self.report.missing(place, &filter.shown(), advice);
             }
         }
     }
 
-    /// Returns `None` if the settings differ within a link, or the ranges are too many to compare.
+    /// Groups the ranges by everything that can change the effect of these tags.
+    pub(super) fn comparison<'r>(
+        &self,
+        private: &BTreeSet<String>,
+        ranges: &'r [Range],
+    ) -> Comparison<'r> {
+        let (codes, filters) = self.options.affected_by(&self.tags.with_derived(private.clone()));
+        let of_ranges = BTreeSet::from_iter(ranges.iter().filter_map(|range| range.tag.clone()));
+        let names = filters.into_iter().chain(self.tags.rule_filters()).flat_map(Filter::names);
+        let names = BTreeSet::from_iter(names);
+        let relevant =
+            BTreeSet::from_iter(names.into_iter().flat_map(|name| matching(&of_ranges, name)));
+        let mut groups: BTreeMap<_, Vec<&Range>> = BTreeMap::new();
+        for range in ranges.iter().filter(|range| range.is_shared()) {
+            let mut setting = self.setting(Some(range), Some(range.first), &[]);
+            setting.defaults.retain(|code, _| codes.contains(code));
+            let tag = range.tag.as_ref().filter(|tag| relevant.contains(tag));
+            groups.entry((tag, setting.server, setting.defaults)).or_default().push(range);
+        }
+        Comparison { groups: groups.into_values().collect(), unplaced: BTreeSet::new() }
+    }
+
+    /// Returns the settings on each link, or on one if they are the same on all. `None` if they
+    /// differ within a link, or the ranges are too many to compare.
     fn on_each_link(
         &mut self,
         host: &Host,
         had: [&[&str]; 2],
-        subnets: &Subnets<'_>,
+        groups: &[Vec<&Range>],
     ) -> Option<Vec<(Prefix, Parameters)>> {
-        if subnets.values().flatten().nth(COMPARED_RANGES_MAX).is_some() {
+        if groups.len() > COMPARED_RANGES_MAX {
+            return None;
+        }
+        let results = Vec::from_iter(
+            groups.iter().map(|same| self.of_host_tags(&same[..1], had, &host.place)),
+        );
+        if results.windows(2).all(|pair| pair[0] == pair[1]) {
+            return Some(groups.iter().map(|same| same[0].prefix).zip(results).take(1).collect());
+        }
+        if groups.iter().map(Vec::len).sum::<usize>() > COMPARED_RANGES_MAX {
             return None;
         }
         let mut links = BTreeMap::new();
-        for range in subnets.values().flatten() {
-            let own = self.of_host_tags(&[range], had, &host.place);
-            let link = links.entry(self.link_of(range.prefix));
-            if link.or_insert_with(|| (range.prefix, own.clone())).1 != own {
-                return None;
+        for (same, own) in groups.iter().zip(&results) {
+            for range in same {
+                let link = links.entry(self.link_of(range.prefix));
+                if link.or_insert_with(|| (range.prefix, own.clone())).1 != *own {
+                    return None;
+                }
             }
         }
         Some(links.into_values().collect())
@@ -181,7 +232,7 @@ struct HostRanges<'r> {
 impl<'r> HostRanges<'r> {
     fn new(ranges: &[&'r Range]) -> HostRanges<'r> {
         let mut by_start: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        for range in ranges.iter().filter(|range| range.last.is_some()) {
+        for range in ranges.iter().filter(|range| range.pool_end().is_some()) {
             by_start.entry(range.first).or_default().push(*range);
         }
         HostRanges { by_start, fallback: for_other_addresses(ranges) }

@@ -89,6 +89,10 @@ impl HostLine {
         self.host.keys.is_empty() && self.patterns.is_empty()
     }
 
+    pub(super) fn tags(&self) -> &BTreeSet<String> {
+        &self.host.classes
+    }
+
     fn parameters(&self) -> Parameters {
         let lease =
             LeaseTimes { default: self.seconds, max: self.seconds, ..LeaseTimes::default() };
@@ -194,7 +198,7 @@ impl Importer<'_> {
 
     /// Returns the hosts with their lease times, and the reservations of clients that only an
     /// expression can name.
-    pub(super) fn hosts(&mut self) -> (Vec<Host>, Vec<Reservation>) {
+    pub(super) fn hosts(&mut self, has_subscribers: bool) -> (Vec<Host>, Vec<Reservation>) {
         let (mut hosts, mut reservations, mut seen) = (Vec::new(), Vec::new(), BTreeSet::new());
         let mut seen_names = BTreeSet::new();
         // The last line for a client counts.
@@ -210,7 +214,7 @@ impl Importer<'_> {
                 continue;
             }
             if line.host.keys.is_empty() || !line.patterns.is_empty() {
-                reservations.extend(self.without_key(&line));
+                reservations.extend(self.without_key(&line, has_subscribers));
             }
             let mut host = Host { parameters: line.parameters(), ..line.host };
             host.keys.retain(|key| {
@@ -227,7 +231,7 @@ impl Importer<'_> {
 
     /// Reads a line that names its clients by a pattern, or by the name that they send. Hosts count
     /// before it.
-    fn without_key(&mut self, line: &HostLine) -> Option<Reservation> {
+    fn without_key(&mut self, line: &HostLine, has_subscribers: bool) -> Option<Reservation> {
         let host = &line.host;
         let named = host.host_name.as_deref().map(by_name).filter(|_| line.patterns.is_empty());
         let own = Condition::any(line.patterns.iter().cloned().chain(named));
@@ -244,7 +248,7 @@ impl Importer<'_> {
         }
         if line.seconds.is_some() {
             let name = self.generated.free_name(&format!("host-{}", host.place.line));
-            let class = Class::new(name, &host.place, clients);
+            let class = Class::new(name, &host.place, clients.clone());
             self.generated.last.push(Class { parameters: line.parameters(), ..class });
         }
         let address = *host.addresses.first()?;
@@ -255,6 +259,8 @@ impl Importer<'_> {
             self.report.missing(&host.place, &format!("host {} {address}", host.name), advice);
             return None;
         };
+        // With subscribers, `known` becomes a class that only hosts are assigned to.
+        self.tags.also_known.extend(has_subscribers.then_some(clients));
         Some(Reservation {
             place: host.place.clone(),
             expression,

@@ -6,7 +6,7 @@
 
 use super::Importer;
 use super::options::{IMPLIED, NEXT_SERVER, Setting};
-use super::ranges::{LEASE_MIN, Range, ServerAddress, for_other_addresses};
+use super::ranges::{LEASE_MIN, Range, RangeUse, ServerAddress, for_other_addresses};
 use super::tags::Filter;
 use crate::cases::{Cases, Oracle, cases};
 use crate::condition::Condition;
@@ -15,6 +15,7 @@ use crate::options::{OptionSetting, written_by_server};
 use crate::parameters::{Boot, LeasePart, LeaseTimes, Parameters, TIMERS_PER_SUBNET, When};
 use crate::prefix::Prefix;
 use crate::report::FileLine;
+use ops_config::limits::CONDITIONALS_MAX;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
@@ -42,6 +43,9 @@ impl Importer<'_> {
     /// Makes all levels.
     pub(super) fn levels(&mut self, by_prefix: &Subnets<'_>, config: &FileLine) {
         let global = self.level(&[self.global_choice(&[])]);
+        let len = |code: &u8| self.options.by_code.get(code).map_or(0, Vec::len);
+        self.hopeless =
+            global.too_many.iter().copied().filter(|code| len(code) > CONDITIONALS_MAX).collect();
         let mut parameters = self.parameters(&global, &Level::default(), config);
         parameters.lease.min = Some(LEASE_MIN);
         if let Some(domain) = self.domains.of(None) {
@@ -63,21 +67,27 @@ impl Importer<'_> {
         subnet.allocation = self.is_sequential.then_some("sequential");
         subnet.network = self.links.get(&prefix).cloned();
         let hosts = self.with_hosts.remove(&prefix).unwrap_or_default();
-        if subnet.network.is_none() && !hosts.is_empty() {
+        let shown = format!("a host in {prefix}");
+        if !ranges.iter().all(|range| range.is_shared()) {
+            let advice = "Subscribers have their own ranges in this host's subnet. dnsmasq served \
+                the host only if it matched the tags of a range, and took the lease time and range \
+                tag from that one. Leasehold always assigns the reserved address, with the \
+                settings of the subnet. Check the host's entry in hosts.jsonl.";
+            hosts.iter().for_each(|place| self.report.changed(place, &shown, advice));
+        } else if subnet.network.is_none() && !hosts.is_empty() {
             let on_link = Condition::on_links([subnet.link()].into_iter());
             self.generated.ignore(on_link.and(served.not()), &subnet.place);
         } else if served != Condition::ALWAYS {
             let advice = "dnsmasq served this host only if the host matched the tags on a \
                 `dhcp-range` in its subnet. Leasehold always assigns the reserved address. If the \
                 host should not be served, mark its reservation as `blocked`.";
-            let shown = format!("a host in {prefix}");
             hosts.iter().for_each(|place| self.report.changed(place, &shown, advice));
         }
         self.check_subnet(&subnet, &level, ranges);
         let mut by_addresses: BTreeMap<_, Vec<&Range>> = BTreeMap::new();
         for range in ranges {
             let addresses =
-                range.last.map(|last| by_addresses.entry((range.first, last)).or_default());
+                range.pool_end().map(|last| by_addresses.entry((range.first, last)).or_default());
             addresses.into_iter().for_each(|same| same.push(range));
         }
         for ((first, last), same) in by_addresses {
@@ -112,25 +122,46 @@ impl Importer<'_> {
         self.parameters(&with, &without, place)
     }
 
+    /// Returns the settings that a subscriber gets in its own range, as far as they differ from
+    /// those of the pool or subnet that `outer` defines.
+    pub(super) fn of_own_range(
+        &mut self,
+        range: &Range,
+        outer: &[&Range],
+        [without, with]: [&[&str]; 2],
+        place: &FileLine,
+    ) -> Parameters {
+        let is_reserved = range.usage == RangeUse::Reserved;
+        let address = if is_reserved { range.prefix.pool_limits().0 } else { range.first };
+        let outer = self.level(&self.choices(outer, address, without));
+        let own = self.level(&self.choices(&[range], range.first, with));
+        self.parameters(&own, &outer, place)
+    }
+
+    /// Returns the interface on which the old server received the messages of a subnet.
+    pub(super) fn interface(&self, prefix: Prefix) -> Option<&str> {
+        self.server(Some(prefix))?.interface.as_deref()
+    }
+
     /// Returns the subnets of each interface.
     pub(super) fn by_interface(&self) -> BTreeMap<Option<&str>, Vec<Prefix>> {
         let mut subnets: BTreeMap<_, Vec<Prefix>> = BTreeMap::new();
         for prefix in &self.prefixes {
-            let interface = self.server(Some(*prefix)).and_then(|own| own.interface.as_deref());
-            subnets.entry(interface).or_default().push(*prefix);
+            subnets.entry(self.interface(*prefix)).or_default().push(*prefix);
         }
         subnets
     }
 
-    /// Returns the clients that pass a filter, which may name their interface.
+    /// Returns those clients with the tags `had` that pass a filter, which may name their interface.
     pub(super) fn passing(
         &self,
         filter: &Filter,
         by_interface: &BTreeMap<Option<&str>, Vec<Prefix>>,
+        had: &[&str],
     ) -> Condition {
         let mut by_condition: Vec<(Condition, Vec<&[Prefix]>)> = Vec::new();
         for (interface, own) in by_interface {
-            let clients = self.tags.view(*interface).condition(filter);
+            let clients = self.tags.view(had.iter().copied().chain(*interface)).condition(filter);
             match by_condition.iter_mut().find(|(known, _)| *known == clients) {
                 Some((_, prefixes)) => prefixes.push(own),
                 None => by_condition.push((clients, vec![own])),
@@ -164,13 +195,19 @@ impl Importer<'_> {
     ) -> Vec<Choice<'t>> {
         let choice = |range: &&'t Range| {
             let setting = self.setting(Some(range), Some(address), had);
-            // A tag that nothing sets is the name of the interface that has this subnet.
-            let is_set = |tag: &&String| tag.starts_with(['!', '#']) || self.is_tag(tag);
-            let filter = Filter(range.filter.0.iter().filter(is_set).cloned().collect());
-            let clients = setting.own_tags.condition(&filter);
+            let clients = match &range.usage {
+                RangeUse::Shared(Some(clients)) | RangeUse::Own(clients) => clients.clone(),
+                _ => setting.own_tags.condition(&self.effective_filter(range)),
+            };
             Choice { clients, setting, seconds: Some(range.seconds) }
         };
         ranges.iter().map(choice).collect()
+    }
+
+    /// A required tag that nothing sets is the name of the interface that has the range's subnet.
+    pub(super) fn effective_filter(&self, range: &Range) -> Filter {
+        let is_set = |tag: &&String| tag.starts_with(['!', '#']) || self.is_tag(tag);
+        Filter(range.filter.0.iter().filter(is_set).cloned().collect())
     }
 
     fn is_tag(&self, tag: &str) -> bool {
@@ -178,7 +215,7 @@ impl Importer<'_> {
         is_interface || self.tags.has(tag)
     }
 
-    fn setting<'t>(
+    pub(super) fn setting<'t>(
         &'t self,
         range: Option<&'t Range>,
         address: Option<Ipv4Addr>,
@@ -217,7 +254,10 @@ impl Importer<'_> {
                 || !matches!(*code, 0 | NEXT_SERVER) && written_by_server(*code).is_none()
         };
         for code in codes.filter(is_sent).collect::<BTreeSet<u8>>() {
-            match cases(&|it| self.options.value(code, &chosen(choices, it).setting, it)) {
+            let decide = |oracle: &mut Oracle<'_>| {
+                self.options.value(code, &chosen(choices, oracle).setting, oracle)
+            };
+            match (!self.hopeless.contains(&code)).then(|| cases(&decide)).flatten() {
                 Some(cases) => drop(level.options.insert(code, cases)),
                 None => drop(level.too_many.insert(code)),
             }
@@ -296,13 +336,14 @@ impl Importer<'_> {
     /// Reports what dnsmasq knew of a subnet, and the files do not say.
     fn check_subnet(&mut self, subnet: &Subnet, level: &Level, ranges: &[&Range]) {
         let shown = format!("subnet {}", subnet.prefix);
+        let ranges = Vec::from_iter(ranges.iter().filter(|range| range.usage != RangeUse::StandIn));
         for range in ranges.iter().filter(|range| range.is_guessed) {
             let advice = "The importer had to guess the netmask, because dnsmasq took it from a \
                 network interface. Import again, and pass that interface's address with \
                 `--address ADDRESS/LENGTH`.";
             self.report.changed(&range.place, &shown, advice);
         }
-        for range in ranges {
+        for range in &ranges {
             if range.filter.names().all(|tag| self.is_tag(tag)) {
                 continue;
             }
@@ -312,8 +353,10 @@ impl Importer<'_> {
             self.report.changed(&range.place, &shown, advice);
         }
         let has_line = |code| {
-            let mut settings = ranges.iter().map(|range| self.setting(Some(range), None, &[]));
-            settings.all(|setting| self.options.has_line_for_all(code, &setting))
+            ranges.iter().all(|range| {
+                let had = Vec::from_iter(range.filter.required().filter(|tag| self.is_tag(tag)));
+                self.options.has_line_for_all(code, &self.setting(Some(range), None, &had))
+            })
         };
         let is_on_link = self.addresses.iter().any(|own| subnet.prefix.contains(own.address));
         let lacks = [

@@ -2,18 +2,22 @@
 //!
 //! dnsmasq has no blocks. Lines give [`tags`] to clients, and other lines ask for these tags. So
 //! all lines are read first. Then [`levels`] decides for each range what its clients get.
+//! Tags that stand for single subscribers are found by [`identities`], and become hosts.
 
 mod advice;
 mod domains;
 mod filter_index;
 mod host_tags;
 mod hosts;
+mod identities;
 mod leases;
 mod levels;
 mod lines;
 mod names;
 mod options;
 mod ranges;
+mod subscriber_access;
+mod subscriber_hosts;
 mod tags;
 #[cfg(test)]
 mod tests;
@@ -23,7 +27,7 @@ pub use ranges::ServerAddress;
 
 use crate::generated_classes::GeneratedClasses;
 use crate::leases::Leases;
-use crate::network::Network;
+use crate::network::{Class, Network};
 use crate::options::written_by_server;
 use crate::prefix::Prefix;
 use crate::report::{FileLine, ImportReport};
@@ -31,11 +35,12 @@ use crate::sources::Sources;
 use crate::{Import, ImportError};
 use domains::{Domain, Domains};
 use hosts::HostLine;
+use identities::Subscribers;
 use levels::Subnets;
 use lines::{Line, LineReader};
 use names::LocalNames;
 use options::{IMPLIED, OptionLines};
-use ranges::Range;
+use ranges::{Range, add_stand_ins};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, Ipv6Addr};
 use tags::{Filter, Tags};
@@ -95,6 +100,12 @@ struct Importer<'s> {
     host_lines: Vec<HostLine>,
     /// The lines of the hosts that have addresses in each subnet.
     with_hosts: BTreeMap<Prefix, Vec<FileLine>>,
+    /// The classes that admit subscribers to pools, or have them ignored.
+    host_classes: Vec<Class>,
+    /// The option 82 of the subscriber for which each address is reserved.
+    reserved_lines: BTreeMap<Ipv4Addr, Vec<u8>>,
+    /// The options with so many lines and cases that they are not evaluated for each pool.
+    hopeless: BTreeSet<u8>,
     names: LocalNames,
     context: advice::Context,
     reads_ethers: Option<FileLine>,
@@ -125,6 +136,9 @@ impl<'s> Importer<'s> {
             domains: Domains::default(),
             host_lines: Vec::new(),
             with_hosts: BTreeMap::new(),
+            host_classes: Vec::new(),
+            reserved_lines: BTreeMap::new(),
+            hopeless: BTreeSet::new(),
             names: LocalNames::default(),
             context: advice::Context::default(),
             reads_ethers: None,
@@ -266,31 +280,55 @@ impl<'s> Importer<'s> {
         relays
     }
 
-    fn finish(mut self, config: &FileLine, leases: Leases, now: i64) -> Import {
+    fn finish(mut self, config: &FileLine, mut leases: Leases, now: i64) -> Import {
         self.prefixes = Vec::from_iter(BTreeSet::from_iter(self.ranges.iter().map(|it| it.prefix)));
         let mut relays = self.join_links();
         if let Some(place) = self.reads_ethers.take() {
             self.read_ethers(&place, config);
         }
-        self.tags.classes().for_each(|class| self.generated.reserve_name(&class.name));
-        let (mut hosts, reservations) = self.hosts();
-        let private = self.private_tags(&hosts);
+        let subscribers = self.subscribers();
+        let (mut hosts, reservations) = self.hosts(!subscribers.all.is_empty());
+        let mut private = self.private_tags(&hosts, &subscribers.dependent);
+        subscribers.add_tags_to(&mut hosts);
+        private.extend(subscribers.own_tags.iter().cloned());
         self.tags.finish(&private);
         self.options.finish(&self.tags);
         self.report_differences(config);
+        let access = self.grant_access(&subscribers);
         self.ignore();
-        let (ranges, mut subnets) = (std::mem::take(&mut self.ranges), Subnets::new());
+        let (mut ranges, mut subnets) = (std::mem::take(&mut self.ranges), Subnets::new());
+        add_stand_ins(&mut ranges);
         ranges.iter().for_each(|range| subnets.entry(range.prefix).or_default().push(range));
-        self.settle_hosts(&mut hosts, &private, &subnets);
+        let mut comparison = self.comparison(&private, &ranges);
+        self.settle_hosts(&mut hosts, &private, &subnets, &mut comparison);
+        hosts.extend(self.subscriber_hosts(
+            (&subscribers, access),
+            (&ranges, &subnets),
+            &mut comparison,
+        ));
+        leases.add_lines(std::mem::take(&mut self.reserved_lines));
+        self.report_unplaced(comparison, &subnets);
         self.levels(&subnets, config);
         // The classes of hosts may refer to these, which have no settings of their own.
-        self.generated.first.splice(..0, self.tags.classes());
+        self.generated.first.splice(..0, self.host_classes.drain(..).chain(self.tags.classes()));
         self.network.serve_like_others(&["broadcast-address"]);
         for subnet in &mut self.network.subnets {
             subnet.relays = relays.remove(&subnet.prefix).unwrap_or_default();
         }
         self.network.add_reservations(reservations, &mut self.report);
         self.network.into_import(self.generated, hosts, (leases, now), self.report)
+    }
+
+    /// Finds the subscribers, and reserves the names of the remaining tags.
+    fn subscribers(&mut self) -> Subscribers {
+        let of_hosts = BTreeSet::from_iter(self.host_lines.iter().flat_map(HostLine::tags));
+        let ranges = self.ranges.iter().map(|range| (&range.place, &range.filter));
+        let ignored = self.ignored.iter().map(|(place, filter)| (place, filter));
+        let lines = self.options.filters().chain(ranges).chain(ignored);
+        let subscribers = Subscribers::extract(&mut self.tags, &of_hosts, lines, &mut self.report);
+        self.tags.classes().for_each(|class| self.generated.reserve_name(&class.name));
+        of_hosts.into_iter().for_each(|tag| self.generated.reserve_name(tag));
+        subscribers
     }
 
     fn report_differences(&mut self, config: &FileLine) {
@@ -318,7 +356,8 @@ impl<'s> Importer<'s> {
     /// Makes the classes of `dhcp-ignore`. It does not see the tags of ranges.
     fn ignore(&mut self) {
         let subnets = self.by_interface();
-        let clients = Vec::from_iter(self.ignored.iter().map(|it| self.passing(&it.1, &subnets)));
+        let clients =
+            Vec::from_iter(self.ignored.iter().map(|it| self.passing(&it.1, &subnets, &[])));
         for ((place, _), clients) in self.ignored.iter().zip(clients) {
             self.generated.ignore(clients, place);
         }

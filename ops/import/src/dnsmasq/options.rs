@@ -177,6 +177,26 @@ impl OptionLines {
         options.chain(self.boots.iter().map(|(place, filter, _)| (place, filter)))
     }
 
+    /// Returns the options whose values may depend on these tags, and the filters of all their lines.
+    pub(super) fn affected_by(&self, tags: &BTreeSet<String>) -> (BTreeSet<u8>, Vec<&Filter>) {
+        const BOOT: [u8; 3] = [66, 67, NEXT_SERVER];
+        let mentioning = self
+            .by_code
+            .iter()
+            .filter(|(_, lines)| lines.iter().any(|line| line.filter.mentions(tags)));
+        let mut codes = BTreeSet::from_iter(mentioning.map(|(code, _)| *code));
+        let boots = self.boots.iter().map(|(_, filter, _)| filter);
+        let has_boot = boots.clone().any(|filter| filter.mentions(tags))
+            || BOOT.iter().any(|code| codes.contains(code));
+        codes.extend(BOOT.into_iter().filter(|_| has_boot));
+        if codes.contains(&43) || codes.contains(&60) {
+            codes.extend([43, 60]);
+        }
+        let lines = codes.iter().filter_map(|code| self.by_code.get(code)).flatten();
+        let filters = lines.map(|line| &line.filter).chain(boots.filter(|_| has_boot)).collect();
+        (codes, filters)
+    }
+
     /// Reports the forced lines of options that also have others.
     pub(super) fn report_forcing(&self, report: &mut ImportReport) {
         for (code, lines) in &self.by_code {

@@ -3,8 +3,10 @@
 use super::lines::Line;
 use super::tags::{Filter, given, wanted};
 use super::values::seconds;
+use crate::condition::Condition;
 use crate::prefix::Prefix;
 use crate::report::FileLine;
+use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::str::FromStr;
 
@@ -32,6 +34,7 @@ impl FromStr for ServerAddress {
 }
 
 /// A `dhcp-range`.
+#[derive(Clone)]
 pub(super) struct Range {
     pub(super) place: FileLine,
     pub(super) filter: Filter,
@@ -44,6 +47,20 @@ pub(super) struct Range {
     pub(super) is_guessed: bool,
     pub(super) broadcast: Option<Ipv4Addr>,
     pub(super) seconds: u32,
+    pub(super) usage: RangeUse,
+}
+
+/// What a range becomes.
+#[derive(Clone, PartialEq)]
+pub(super) enum RangeUse {
+    /// A pool. If it depends on subscribers, this condition replaces its filter.
+    Shared(Option<Condition>),
+    /// A pool for a few subscribers.
+    Own(Condition),
+    /// At most the address of a subscriber's host.
+    Reserved,
+    /// It is not in the file. It gives a subnet the settings that its subscribers' ranges imply.
+    StandIn,
 }
 
 impl Range {
@@ -83,14 +100,39 @@ impl Range {
             is_guessed: prefix.is_none(),
             broadcast: more.get(1).copied(),
             seconds: time.transpose()?.unwrap_or(3600).max(LEASE_MIN),
+            usage: RangeUse::Shared(None),
         })
     }
+
+    pub(super) fn is_shared(&self) -> bool {
+        matches!(self.usage, RangeUse::Shared(_))
+    }
+
+    /// Returns its last address if it becomes a pool.
+    pub(super) fn pool_end(&self) -> Option<Ipv4Addr> {
+        self.last.filter(|_| self.usage != RangeUse::Reserved)
+    }
+}
+
+/// Adds a stand-in to each subnet in which subscribers have their own ranges.
+pub(super) fn add_stand_ins(ranges: &mut Vec<Range>) {
+    let own = ranges.iter().rev().filter(|range| !range.is_shared());
+    let firsts = BTreeMap::from_iter(own.map(|range| (range.prefix, range)));
+    let mut stand_ins = Vec::from_iter(firsts.into_values().map(|first| Range {
+        filter: Filter::default(),
+        tag: None,
+        last: None,
+        usage: RangeUse::StandIn,
+        ..first.clone()
+    }));
+    ranges.append(&mut stand_ins);
 }
 
 /// Returns the ranges that dnsmasq tries for an address outside all of them, in its order.
 pub(super) fn for_other_addresses<'r>(ranges: &[&'r Range]) -> Vec<&'r Range> {
     let mut ranges = ranges.to_vec();
-    ranges.sort_by_key(|range| range.last.is_some());
+    ranges.retain(|range| range.is_shared() || range.usage == RangeUse::StandIn);
+    ranges.sort_by_key(|range| (!range.is_shared(), range.last.is_some()));
     if let Some(for_all) = ranges.iter().position(|range| range.filter.0.is_empty()) {
         ranges.truncate(for_all + 1);
     }

@@ -2,10 +2,10 @@
 //! the interface and `tag-if`, and are resolved during the import.
 
 use super::filter_index::FilterIndex;
+use super::identities::{Identifier, IdentifierLines, JoinedTags};
 use super::lines::{Line, Word};
 use super::values::{self, contains, starts_like};
 use crate::condition::{Condition, Field, Kind, Relation};
-use crate::names::relay_field;
 use crate::network::Class;
 use crate::options::Definitions;
 use crate::report::{FileLine, ImportReport};
@@ -42,6 +42,11 @@ impl Filter {
         self.0.iter().map(String::as_str).filter(|tag| split(tag).1 && !tag.ends_with('*'))
     }
 
+    /// Returns it as it is written in a line.
+    pub(super) fn shown(&self) -> String {
+        format!("tag:{}", self.0.join(",tag:"))
+    }
+
     /// Reads a line that has only tags.
     pub(super) fn of(line: &Line) -> Filter {
         Filter(line.texts().map(|text| wanted(text).unwrap_or(text).to_owned()).collect())
@@ -75,6 +80,8 @@ pub(super) struct Tags {
     rules: Vec<(FileLine, Vec<String>, Filter)>,
     /// The clients that are known without being hosts.
     pub(super) also_known: Vec<Condition>,
+    identifiers: IdentifierLines,
+    pub(super) joined: JoinedTags,
     /// All tags but those of ranges and interfaces.
     names: BTreeSet<String>,
     rule_index: FilterIndex,
@@ -93,6 +100,21 @@ impl Tags {
             self.classes.insert(tag.to_owned(), (place.clone(), Vec::new()));
         }
         self.classes.get_mut(tag).into_iter().for_each(|class| class.1.extend(clients.clone()));
+    }
+
+    /// Returns the tags that only whole identifiers set.
+    pub(super) fn take_identifiers(&mut self) -> IdentifierLines {
+        let mut exact = std::mem::take(&mut self.identifiers);
+        exact.retain(|tag, lines| lines.len() == self.classes[tag].1.len());
+        for tag in self.rules.iter().flat_map(|(_, set, _)| set).map(String::as_str).chain(BUILT_IN)
+        {
+            exact.remove(tag);
+        }
+        exact
+    }
+
+    pub(super) fn remove_class(&mut self, tag: &str) {
+        self.classes.remove(tag);
     }
 
     /// Completes the tags after the last line. `of_hosts` are those that get no class.
@@ -116,6 +138,10 @@ impl Tags {
             }
         }
         tags
+    }
+
+    pub(super) fn rules(&self) -> &[(FileLine, Vec<String>, Filter)] {
+        &self.rules
     }
 
     pub(super) fn rule_filters(&self) -> impl Iterator<Item = &Filter> + Clone {
@@ -158,10 +184,13 @@ impl Tags {
             return Err("expected a tag and a value".to_owned());
         };
         let text = line.texts().skip(1).collect::<Vec<_>>().join(",");
-        let relay = |code| {
+        let mut identifier = None;
+        let mut relay = |kind: Identifier| {
             let octets = values::pattern(&text).filter(|_| !first.is_quoted);
             let octets = octets.and_then(|octets| octets.into_iter().collect());
-            Field::new(relay_field(code), Kind::Any).is(octets.unwrap_or(text.clone().into_bytes()))
+            let octets = octets.unwrap_or(text.clone().into_bytes());
+            identifier = (!octets.is_empty()).then(|| (kind, octets.clone()));
+            kind.field().is(octets)
         };
         let clients = match &line.name[..] {
             "dhcp-vendorclass" => {
@@ -174,14 +203,27 @@ impl Tags {
                 contains(option_field(60), text.join(",").into())
             }
             "dhcp-userclass" => contains(option_field(77), text.into()),
-            "dhcp-circuitid" => relay(1),
-            "dhcp-remoteid" => relay(2),
-            "dhcp-subscrid" => relay(6),
-            "dhcp-mac" => by_hardware(&values::ethernet(&text)?),
+            "dhcp-circuitid" => relay(Identifier::CircuitId),
+            "dhcp-remoteid" => relay(Identifier::RemoteId),
+            "dhcp-subscrid" => relay(Identifier::SubscriberId),
+            "dhcp-mac" => {
+                let pattern = values::ethernet(&text)?;
+                let mac = pattern.iter().copied().collect::<Option<Vec<u8>>>();
+                identifier = mac.filter(|mac| mac.len() == 6).map(|mac| (Identifier::Mac, mac));
+                by_hardware(&pattern)
+            }
             "dhcp-name-match" => by_name(&text),
             _ => by_option(&first.text, rest)?,
         };
-        self.set(given(&tag.text), &line.place, Some(clients));
+        let tag = given(&tag.text);
+        if let Some((kind, value)) = identifier {
+            self.identifiers.entry(tag.to_owned()).or_default().push((
+                line.place.clone(),
+                kind,
+                value,
+            ));
+        }
+        self.set(tag, &line.place, Some(clients));
         Ok(())
     }
 
@@ -261,6 +303,10 @@ impl Tags {
 impl TagView<'_> {
     /// Returns the clients that pass a filter.
     pub(super) fn condition(&self, filter: &Filter) -> Condition {
+        let mut joined = self.tags.joined.get(&filter.0).into_iter().flatten();
+        if joined.any(|tag| !self.has_for_certain(tag)) {
+            return Condition::NEVER;
+        }
         Condition::all(filter.0.iter().map(|tag| {
             let (name, is_wanted) = split(tag);
             let clients = match name.strip_suffix('*') {
@@ -277,6 +323,11 @@ impl TagView<'_> {
     /// Returns the tags that these clients may have, and others may not.
     pub(super) fn local(&self) -> impl Iterator<Item = &str> {
         self.derived.keys().copied()
+    }
+
+    /// True if all these clients have a tag.
+    pub(super) fn has_for_certain(&self, tag: &str) -> bool {
+        self.derived.get(tag) == Some(&Condition::ALWAYS)
     }
 
     fn names(&self) -> impl Iterator<Item = &str> {

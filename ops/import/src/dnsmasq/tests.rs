@@ -1,3 +1,5 @@
+mod subscribers;
+
 use crate::Weight::{Changed, Missing, Unneeded};
 use crate::fixture::{NOW, Texts, check_pieces, weight_at};
 use crate::{Import, ImportError};

@@ -1,0 +1,148 @@
+//! Configurations with a tag for each subscriber.
+
+use super::{check, import};
+use crate::Weight::{Changed, Missing};
+use crate::fixture::{Texts, check_pieces, weight_at};
+
+const COMMON: &str = "port=0\ndhcp-option=3,10.0.0.1\n";
+const SHARED: &str = "dhcp-range=10.0.200.1,10.0.200.99,255.255.0.0\n";
+const EXACT: &str = "Everything was carried over.";
+
+/// Repeats lines, with a number in place of `#` and an address in place of `@`.
+fn each(count: u32, lines: &str) -> String {
+    let address = |number| format!("10.0.{}.{}", 1 + number / 100, 1 + number % 100);
+    let own = |number: u32| lines.replace('#', &number.to_string()).replace('@', &address(number));
+    (0..count).map(|number| own(number) + "\n").collect()
+}
+
+fn check_lines(parts: &[&str], pieces: &[&str]) {
+    check([("dnsmasq.conf", &format!("{COMMON}{}", parts.concat()))], pieces);
+}
+
+#[test]
+fn a_range_of_one_address_becomes_a_reservation() {
+    let lines = "dhcp-circuitid=set:c#,flat#\ndhcp-range=tag:c#,set:r#,@,@,255.255.0.0\n\
+        dhcp-option=tag:c#,42,@\ndhcp-option=tag:r#,26,1#";
+    let host = r#""key":["circuit=flat290"],"address":["10.0.3.91"],"options":{"interface-mtu":1290,"ntp-servers":["10.0.3.91"]}"#;
+    check_lines(&[&each(300, lines)], &[host, "![[class]]", "!pools =", EXACT]);
+}
+
+#[test]
+fn options_apply_in_all_ranges() {
+    let ranges =
+        each(40, "dhcp-range=set:r#,10.1.#.1,10.1.#.9,255.255.255.0\ndhcp-option=tag:r#,6,@");
+    for (kind, key) in
+        [("circuitid", "circuit"), ("remoteid", "remote"), ("subscrid", "subscriber")]
+    {
+        let lines = format!("dhcp-{kind}=set:c#,flat#\ndhcp-option=tag:c#,42,@");
+        let host = format!(
+            r#"{{"name":"c29","key":["{key}=flat29"],"options":{{"ntp-servers":["10.0.1.30"]}}}}"#
+        );
+        check_lines(&[&ranges, &each(30, &lines)], &[&host, EXACT]);
+    }
+}
+
+#[test]
+fn a_shared_tag_becomes_a_class_of_hosts() {
+    let lines = each(300, "dhcp-remoteid=set:c#,modem#\ntag-if=set:gold,tag:c#");
+    let gold = "dhcp-range=tag:gold,10.0.9.1,10.0.9.9,255.255.0.0\ndhcp-boot=tag:gold,gold.cm\n";
+    let host = r#""key":["remote=modem7"],"classes":["gold"]}"#;
+    check_lines(&[SHARED, &lines, gold], &[host, "classes = [\"gold\"]", "member \"gold\"", EXACT]);
+    let lines = each(5000, "dhcp-remoteid=set:gold,a-modem-with-number-#");
+    check_lines(&[SHARED, &lines, gold], &[r#"number-4999"],"classes":["gold"]}"#, EXACT]);
+}
+
+#[test]
+fn a_switch_and_a_port_become_one_key() {
+    let ports = each(48, "dhcp-circuitid=set:p#,port#\ndhcp-range=tag:a,tag:p#,@,@,255.255.0.0");
+    let value = r#"value = 'relay.remote-id + "|" + relay.circuit-id'"#;
+    let host = r#""key":["remote-circuit=sw1|port7"],"address":["10.0.1.8"]"#;
+    check_lines(
+        &["dhcp-remoteid=set:a,sw1\n", &ports],
+        &[value, host, "![[key]]\nname = \"circuit\"", EXACT],
+    );
+    let value = r#"hex(relay.remote-id, ":") + "|" + hex(relay.circuit-id, ":")"#;
+    check_lines(&["dhcp-remoteid=set:a,|\n", &ports], &[value, "=7c|70:6f:72:74:37\""]);
+}
+
+#[test]
+fn pools_of_subscribers_share_classes_across_links() {
+    let lines = |mask| {
+        let range = |number| format!("10.{}.{}", 1 + number / 200, number % 200);
+        let own = (0..300).map(|number| {
+            let range = format!("{0}.1,{0}.6,{mask}", range(number));
+            format!("dhcp-circuitid=set:c{number},flat{number}\ndhcp-range=tag:c{number},{range}\n")
+        });
+        String::from_iter(own)
+    };
+    let host =
+        r#""subnet":"10.2.7.0/24","key":["circuit=flat207"],"classes":["subscriber-pool-1"]"#;
+    check_lines(&[&lines("255.255.255.0")], &[host, "!subscriber-pool-2", EXACT]);
+    let last = r#"["circuit=flat299"],"address":["10.2.99.1"]"#;
+    check_lines(&[&lines("255.0.0.0")], &["subscriber-pool-200", last, "Only the first address"]);
+}
+
+#[test]
+fn excluded_and_ignored_subscribers_get_a_class() {
+    let lines = each(20, "dhcp-circuitid=set:c#,flat#");
+    let others = "dhcp-range=tag:!c*,10.0.9.1,10.0.9.9,255.255.0.0\ndhcp-ignore=tag:c3\ndhcp-ignore=tag:c4\n";
+    check_lines(
+        &[others, &lines],
+        &[
+            r#"["circuit=flat2"],"classes":["subscribers-3"]"#,
+            r#"["circuit=flat4"],"classes":["subscribers-3","subscribers-4"]"#,
+            "match = 'not member \"subscribers-3\"'",
+            "match = 'member \"subscribers-4\"'\nignore = true",
+            EXACT,
+        ],
+    );
+}
+
+#[test]
+fn subscribers_are_not_known() {
+    let lines = each(20, "dhcp-circuitid=set:c#,flat#\ndhcp-option=tag:c#,42,@");
+    let host = "dhcp-host=2:0:0:0:0:1,desk\ndhcp-option=tag:known,26,9000\n";
+    check_lines(
+        &[SHARED, &lines, host],
+        &["member \"declared-hosts\"", "only its first matching host"],
+    );
+}
+
+#[test]
+fn a_host_gets_the_options_of_its_mac_address() {
+    let lines = each(20, "dhcp-mac=set:c#,2:0:0:0:0:#\ndhcp-option=tag:c#,42,@");
+    let host = r#""address":["10.0.0.9"],"options":{"ntp-servers":["10.0.1.8"]}"#;
+    check_lines(
+        &[SHARED, &lines, "dhcp-host=2:0:0:0:0:7,10.0.0.9"],
+        &[host, "device=0x020000000007"],
+    );
+}
+
+#[test]
+fn differences_are_reported() {
+    let subscribers = each(20, "dhcp-circuitid=set:c#,flat#\ndhcp-remoteid=set:m#,modem#");
+    let own = "dhcp-range=tag:c2,10.0.1.1,10.0.1.1,255.255.0.0\n";
+    for (line, weight) in [
+        ("dhcp-range=tag:c1,10.0.1.2,10.0.1.2,255.255.0.0", None),
+        ("dhcp-range=tag:c1,10.0.1.2,10.0.1.2,255.255.0.0,5h", Some(Changed)),
+        ("dhcp-host=2:0:0:0:0:1,10.0.0.9", Some(Changed)),
+        ("dhcp-option=tag:c1,tag:!m1,26,1400", Some(Missing)),
+        ("dhcp-option=tag:c*,tag:m*,26,1400", Some(Missing)),
+        ("dhcp-option=tag:c*,tag:!c1,26,1400", None),
+    ] {
+        let text = format!("{line}\n{COMMON}{SHARED}{own}{subscribers}");
+        let import = import(Texts::new([("dnsmasq.conf", &text[..])]), &[], &[]).expect(line);
+        assert_eq!(weight_at(&import, "dnsmasq.conf:1"), weight, "{line}");
+    }
+}
+
+#[test]
+fn a_lease_gets_the_line_of_its_reserved_address() {
+    let text = each(20, "dhcp-circuitid=set:c#,f#\ndhcp-range=tag:c#,@,@,255.255.0.0");
+    let files =
+        Texts::new([("dnsmasq.conf", &text[..]), ("l", "0 02:00:00:00:00:01 10.0.1.8 * *")]);
+    check_pieces(
+        import(files, &[], &["l".to_owned()]),
+        &[r#""relay_agent_information":"01026637""#],
+    );
+}
