@@ -1,33 +1,64 @@
 //! Client classes.
 
 use super::Importer;
-use super::expression::{ExpressionReader, member};
+use super::additional::{AdditionalClasses, LocalClasses, Position, evaluation_order};
+use super::expression::{Value, member};
 use super::hosts::{is_global, looks_up_early};
+use super::layers::Layer;
 use super::object::KeaObject;
-use super::walk::{Level, additional_classes};
+use super::walk::{Level, guards};
 use crate::condition::Condition;
+use crate::hosts::Host;
 use crate::network::Class;
-use crate::report::FileLine;
 use crate::report::Weight::Missing;
+use crate::report::{FileLine, ImportReport};
 use crate::settle::UNDEFINED_CLASS;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The places that refer to classes.
 #[derive(Default)]
 pub(super) struct ClassUses {
-    /// The links that request each additional class.
-    links: BTreeMap<String, Vec<Condition>>,
-    /// The additional classes that are requested with the key of Kea 3.
-    evaluated: BTreeSet<String>,
+    pub(super) additional: AdditionalClasses,
+    /// The value of each template class.
+    pub(super) templates: BTreeMap<String, Value>,
     /// The classes that each subnet requests, and those of each host, in their order.
     lists: Vec<(FileLine, Vec<String>)>,
     /// The classes that a client must be in to get a subnet.
     guards: Vec<(FileLine, String)>,
+    /// Those that it must be in to get a pool.
+    of_pools: BTreeMap<String, FileLine>,
     /// The classes to which options are restricted.
     tags: BTreeMap<String, FileLine>,
 }
 
 impl ClassUses {
+    /// Records the classes in the condition of an option.
+    pub(super) fn note_tested(&mut self, condition: &Condition, place: &FileLine) {
+        let members = condition.members().into_iter();
+        self.tags.extend(members.map(|name| (name.to_owned(), place.clone())));
+    }
+
+    /// Takes the settings of the classes that only some subnets or pools of a link require.
+    pub(super) fn local_classes<L: Layer>(
+        &mut self,
+        (classes, hosts): (&mut Vec<Class>, &[Host]),
+        settings: fn(&mut Class) -> &mut L,
+        report: &mut ImportReport,
+    ) -> LocalClasses<L> {
+        let of_hosts = hosts.iter().flat_map(|host| &host.classes);
+        let named =
+            of_hosts.chain(self.of_pools.keys()).chain(self.guards.iter().map(|(_, name)| name));
+        let names = [named.cloned().collect(), self.tags.keys().cloned().collect()];
+        std::mem::take(&mut self.additional).extract(classes, settings, names, report)
+    }
+
+    /// Returns the classes that subnets, pools, options and required classes test.
+    pub(super) fn referred(&self) -> impl Iterator<Item = &str> {
+        let guards = self.guards.iter().map(|(_, name)| name);
+        let names = guards.chain(self.of_pools.keys()).chain(self.tags.keys()).map(String::as_str);
+        names.chain(self.additional.tests.values().flat_map(Condition::members))
+    }
+
     pub(super) fn note_order(&mut self, place: &FileLine, names: &[&str]) {
         if names.len() > 1 {
             self.lists.push((place.clone(), names.iter().map(|it| (*it).to_owned()).collect()));
@@ -63,37 +94,48 @@ impl Importer<'_> {
     }
 
     /// Records the classes that a subnet refers to. `link` matches the clients on its link.
-    pub(super) fn use_classes<A>(&mut self, subnet: &Level<'_, A>, link: &Condition) {
+    pub(super) fn use_classes<A>(
+        &mut self,
+        subnet: &Level<'_, A>,
+        position: usize,
+        link: &Condition,
+    ) {
         let (uses, place) = (&mut self.class_uses, subnet.object.place);
         uses.guards
             .extend(subnet.guards.iter().flatten().map(|it| (place.clone(), (*it).to_owned())));
-        let mut names = Vec::new();
-        for (key, name) in subnet.additional.iter().filter_map(|it| Some((it.key, it.node.text()?)))
-        {
-            uses.links.entry(name.to_owned()).or_default().push(link.clone());
-            uses.evaluated.extend((key == "evaluate-additional-classes").then(|| name.to_owned()));
-            names.push(name);
+        let link = Some(link).filter(|_| !subnet.has_local_classes);
+        let names = uses.additional.add(&subnet.additional, (position, None), link);
+        if link.is_some() {
+            uses.note_order(place, &names);
         }
-        uses.note_order(place, &names);
-        if subnet.is_divided && additional_classes(subnet.object).next().is_some() {
-            let advice = "The required (additional) classes of this Kea subnet now apply to the \
-                entire shared network. To limit their options to this subnet, move the options \
-                into a `when` section of the subnet.";
-            let shown = format!("subnet {}", subnet.object.text("subnet").unwrap_or_default());
-            self.report.changed(place, &shown, advice);
+    }
+
+    /// Records the classes that a pool refers to.
+    pub(super) fn use_pool_classes<A>(
+        &mut self,
+        subnet: &Level<'_, A>,
+        pool: KeaObject<'_>,
+        position: Position,
+    ) {
+        let uses = &mut self.class_uses;
+        uses.of_pools.extend(
+            guards(pool).concat().into_iter().map(|name| (name.to_owned(), pool.place.clone())),
+        );
+        let list = evaluation_order(&subnet.additional, pool);
+        if list.len() > subnet.additional.len() {
+            uses.additional.add(&list, position, None);
         }
     }
 
     /// Returns the condition for an option's `client-classes`, in terms of named classes only.
     pub(super) fn tag_condition(&mut self, tags: Condition, place: &FileLine) -> Condition {
-        let members = tags.members().into_iter();
-        self.class_uses.tags.extend(members.map(|name| (name.to_owned(), place.clone())));
+        self.class_uses.note_tested(&tags, place);
         Condition::any(self.out.generated.for_pool(tags, place).into_iter().map(Condition::Member))
     }
 
     /// Reads `client-classes`, in the order in which Kea assigns them. That order depends on the
     /// subnets and hosts, so these must be read first.
-    pub(super) fn classes<'n, S: Default>(
+    pub(super) fn classes<'n, S: Default + PartialEq>(
         &mut self,
         server: KeaObject<'n>,
         read_settings: fn(&mut Self, KeaObject<'n>) -> S,
@@ -112,7 +154,9 @@ impl Importer<'_> {
             classes.push(KeaClass { turn, class, settings: read_settings(self, object) });
             self.dictionary.leave_scope();
         }
-        for (name, place) in self.class_uses.tags.iter().filter(|it| !names.contains(&it.0[..])) {
+        self.spawn_classes(&mut classes);
+        let names = BTreeSet::from_iter(classes.iter().map(|own| own.class.name.clone()));
+        for (name, place) in self.class_uses.tags.iter().filter(|it| !names.contains(it.0)) {
             self.report.changed(place, &format!("class {name}"), UNDEFINED_CLASS);
             let class = Class::new(name.clone(), place, Condition::Nobody);
             classes.push(KeaClass { turn: Turn::OfHost, class, settings: S::default() });
@@ -141,10 +185,9 @@ impl Importer<'_> {
         self.report_failover_class(object, name);
         let built_in = || Some(member(name)).filter(|it| it.members().is_empty());
         let mut condition = test.or_else(built_in).unwrap_or(Condition::Nobody);
-        let mut links = self.class_uses.links.remove(name).unwrap_or_default();
-        links.dedup();
-        if !has_test && condition == Condition::Nobody && !links.is_empty() {
-            if self.class_uses.evaluated.contains(name) {
+        let links = self.class_uses.additional.links.remove(name);
+        if !has_test && condition == Condition::Nobody && links.is_some() {
+            if self.class_uses.additional.evaluated.contains(name) {
                 (condition, is_requested) = (Condition::ALWAYS, true);
             } else {
                 let advice = "Kea 2 never assigns a required class that has no test, and neither \
@@ -166,10 +209,18 @@ impl Importer<'_> {
             _ => Turn::Vendor,
         };
         if is_requested && condition != Condition::Nobody {
+            let mut links = links.unwrap_or_default();
+            links.dedup();
+            self.class_uses.additional.tests.insert(name.to_owned(), condition.clone());
             condition = Condition::any(Condition::listed(&links)).and(condition);
         }
         let rules = Vec::from_iter((name == "DROP").then(|| ("ignore", true.into())));
-        (turn, Class { rules, ..Class::new(name.to_owned(), object.place, condition) })
+        let mut class = Class { rules, ..Class::new(name.to_owned(), object.place, condition) };
+        // Kea evaluates a required class only after it has granted the lease.
+        if self.has_limits && !is_requested {
+            self.class_limits(object, &mut class);
+        }
+        (turn, class)
     }
 
     fn report_failover_class(&mut self, object: KeaObject<'_>, name: &str) {
@@ -195,6 +246,13 @@ impl Importer<'_> {
             let is_late = *turn >= Turn::Known
                 || class.condition.members().iter().any(|it| late.contains(it));
             late.extend(is_late.then_some(&class.name[..]));
+            let is_assigned = *turn == Turn::Requested && class.condition != Condition::NEVER;
+            if let Some(place) = self.class_uses.of_pools.get(&class.name).filter(|_| is_assigned) {
+                let advice = "Kea evaluated this required class only after it had chosen the \
+                    address, so its test admitted no client to this pool. It now does. Remove the \
+                    pool if it should stay unused.";
+                self.report.changed(place, &format!("\"client-class\": {:?}", class.name), advice);
+            }
         }
         for (place, name) in
             self.class_uses.guards.iter().filter(|(_, name)| late.contains(&name[..]))
@@ -233,22 +291,24 @@ impl Importer<'_> {
         name: &str,
         is_late: bool,
     ) -> Option<Condition> {
-        let (node, text) = (object.get("test")?.node, object.text("test")?);
-        if text.contains("relay6[0]") {
-            let advice = "This class tests an option that relay agents add. If several relay \
-                agents add the option, Leasehold uses the value from the relay agent closest to \
-                the client.";
-            self.report.changed(object.place, name, advice);
-        }
+        let key = ["test", "template-test"].into_iter().find(|key| object.text(key).is_some())?;
+        let (setting, text) = (object.get(key)?, object.text(key)?);
         let is_early = !is_late && !text.contains("KNOWN'");
-        let read = ExpressionReader::new(text, self).early(is_early).condition();
+        let read = match key {
+            "test" => self.expression(setting, is_early, |reader| reader.condition()),
+            _ => self.expression(setting, is_early, |reader| reader.value()).map(|value| {
+                let condition = Condition::any(value.filled_cases().map(|(clients, _)| clients));
+                self.class_uses.templates.insert(name.to_owned(), value);
+                condition
+            }),
+        };
         let read = read.and_then(|condition| condition.text().map(|_| condition));
         Some(read.unwrap_or_else(|reason| {
             let advice = format!(
                 "{reason} Write the `match` expression for this [[class]] manually. Until you \
                  do, the class matches no clients."
             );
-            self.report.missing(&node.place, &format!("{name}: {text}"), advice);
+            self.report.missing(&setting.node.place, &format!("{name}: {text}"), advice);
             Condition::Nobody
         }))
     }

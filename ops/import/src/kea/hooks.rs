@@ -1,21 +1,13 @@
 //! Hook libraries and their parameters.
 
-use super::expression::ExpressionReader;
 use super::object::KeaObject;
 use super::{Family, Importer, advice, audit};
-use crate::hosts::KeyKind;
 use crate::prefix::Prefix;
-use crate::report::{ImportReport, Weight};
+use crate::report::ImportReport;
 use crate::v6::parse_prefix;
-use server_wire::SubOptionCode;
 
 /// The default of `reply-timeout`.
 const PING_TIMEOUT: &str = "100ms";
-
-const LINE_LEASES: &str = "Translated to `identify_by` in `[clients]`. A new device takes over its \
-    line's address only if the previous device does not answer a ping. Kea does not store the \
-    clients' own identifiers, so the leases are imported by MAC address. A client with another \
-    identifier is sent a DHCPNAK once. With a circuit ID, it may then get a new address.";
 
 impl Importer<'_> {
     pub(super) fn hooks(&mut self, server: KeaObject<'_>) {
@@ -34,39 +26,15 @@ impl Importer<'_> {
                         parameters.iter().flat_map(|it| it.list("requesters", requestor));
                     network.requestors.extend(prefixes);
                 }
-                ("libdhcp_flex_id", _) => parameters.into_iter().for_each(|it| self.flex_id(it)),
+                ("libdhcp_flex_id", _) => {
+                    parameters.into_iter().for_each(|own| self.flex_id(server, own))
+                }
+                ("libdhcp_flex_option", _) => {
+                    parameters.into_iter().for_each(|own| self.flex_option(own))
+                }
+                ("libdhcp_limits", _) => self.has_limits = true,
                 _ => report_library(hook, self.report),
             }
-        }
-    }
-
-    fn flex_id(&mut self, parameters: KeaObject<'_>) {
-        let key = "identifier-expression";
-        let Some((setting, text)) = parameters.get(key).zip(parameters.text(key)) else { return };
-        match ExpressionReader::new(text, self).data() {
-            Ok(data) => self.flexible_key = Some(data),
-            Err(reason) => {
-                let advice = format!("{reason} Use another identifier for `flex-id` reservations.");
-                setting.report(self.report, Weight::Missing, &advice);
-            }
-        }
-        self.replace_client_id(parameters);
-    }
-
-    /// Binds IPv4 leases to subscriber lines, if the flexible identifier names one.
-    fn replace_client_id(&mut self, parameters: KeaObject<'_>) {
-        let (identify_by, sub_option) =
-            match self.flexible_kind().filter(|_| self.family == Family::V4) {
-                Some(KeyKind::CircuitId) => ("circuit-id", SubOptionCode::CIRCUIT_ID),
-                Some(KeyKind::RemoteId) => ("remote-id", SubOptionCode::REMOTE_ID),
-                Some(KeyKind::SubscriberId) => ("subscriber-id", SubOptionCode::SUBSCRIBER_ID),
-                _ => return,
-            };
-        let key = "replace-client-id";
-        if let Some(setting) = parameters.get(key).filter(|_| parameters.is_on(key)) {
-            self.out.network.parameters.set_client("identify_by", identify_by);
-            self.out.replaced_client_id = Some(sub_option.0);
-            setting.report(self.report, Weight::Changed, LINE_LEASES);
         }
     }
 }

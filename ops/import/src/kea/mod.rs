@@ -4,18 +4,23 @@
 //! [`v4`] and [`v6`] convert it. They read values through [`object`], which marks each one that
 //! was understood. Finally, [`audit`] reports all other values, at any depth.
 
+mod additional;
 mod advice;
 mod audit;
 mod classes;
 mod dns;
 mod dns_names;
 mod expression;
+mod flex_id;
+mod flex_option;
 mod hooks;
 mod hosts;
 mod json;
+mod layers;
 mod leases;
 mod object;
 mod options;
+mod templates;
 mod timers;
 mod v4;
 mod v6;
@@ -25,14 +30,16 @@ use crate::generated_classes::GeneratedClasses;
 use crate::hosts::Host;
 use crate::leases::Leases;
 use crate::network::Network;
-use crate::report::ImportReport;
+use crate::report::{FileLine, ImportReport};
 use crate::sources::Sources;
 use crate::{Import, ImportError};
 use classes::ClassUses;
 use dns::DnsUse;
-use expression::Data;
+use flex_id::FlexId;
+use flex_option::FlexOptions;
 use json::Node;
 use object::{KeaObject, Setting};
+use ops_config::limits::CLASSES_MAX;
 use options::Dictionary;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -59,8 +66,12 @@ struct Importer<'s> {
     report: &'s mut ImportReport,
     dictionary: Dictionary,
     class_uses: ClassUses,
-    /// The field with which `flex-id` is compared.
-    flexible_key: Option<Data>,
+    flex_id: FlexId,
+    /// The line of the flexible identifier, if Kea did not look up reservations by it.
+    unlisted_flex_id: Option<FileLine>,
+    flex_options: FlexOptions,
+    /// True if the hook `limits` is loaded.
+    has_limits: bool,
     out: Output,
 }
 
@@ -72,7 +83,10 @@ impl<'s> Importer<'s> {
             report,
             dictionary: Dictionary::new(family),
             class_uses: ClassUses::default(),
-            flexible_key: None,
+            flex_id: FlexId::default(),
+            unlisted_flex_id: None,
+            flex_options: FlexOptions::default(),
+            has_limits: false,
             out: Output::default(),
         }
     }
@@ -109,7 +123,13 @@ pub(crate) fn import(
     }
     let mut ipv6 = sections("Dhcp6").next().map(|section| {
         leases::report_database(section, has_leases6, &mut report);
-        Importer::new(Family::V6, sources, &mut report).dhcp6(section, lease_files)
+        let mut importer = Importer::new(Family::V6, sources, &mut report);
+        importer.out.network.keys = out.network.keys.clone();
+        let (mut network6, mut beside) = importer.dhcp6(section, lease_files);
+        if network6.classes.len() + out.network.classes.len() > CLASSES_MAX {
+            network6.fold_classes(&mut beside.network.keys, &mut beside.generated, &mut report);
+        }
+        (network6, beside)
     });
     let daemon = dns::read_daemon(sections("DhcpDdns"), sources, &mut report);
     dns::distribute(daemon, &mut out, ipv6.as_mut().map(|(_, beside)| beside), &mut report);

@@ -1,6 +1,7 @@
 //! The structure that kea-dhcp4 and kea-dhcp6 share: shared networks, subnets and pools, and the
 //! settings that they inherit.
 
+use super::additional::{additional_classes, evaluation_order};
 use super::expression::member;
 use super::object::{KeaObject, Scope, Setting};
 use super::{Family, Importer};
@@ -31,6 +32,8 @@ pub(super) struct Level<'n, A> {
     pub(super) guards: Vec<Vec<&'n str>>,
     /// The names of the additional classes to evaluate.
     pub(super) additional: Vec<Setting<'n>>,
+    /// True if these depend on which subnet or pool of its link a client's lease is in.
+    pub(super) has_local_classes: bool,
     pub(super) relays: Vec<A>,
     interface: Option<Setting<'n>>,
     pub(super) uses_global_hosts: bool,
@@ -78,6 +81,7 @@ impl Importer<'_> {
             let outer = network.map_or(&global, |position| &networks[position]);
             subnets.extend(self.subnet(object, id, outer, parse_prefix));
         }
+        self.find_local_classes(&mut subnets);
         self.report_interfaces(subnets.iter().map(|subnet| &subnet.level));
         self.report_ignored_hosts(&subnets);
         let scopes = subnets.iter().map(|subnet| &subnet.level.scope);
@@ -97,6 +101,7 @@ impl Importer<'_> {
             is_divided: false,
             guards: Vec::new(),
             additional: Vec::new(),
+            has_local_classes: false,
             relays: Vec::new(),
             interface: None,
             uses_global_hosts: scope.find(|level| reservation_modes(level).0).unwrap_or(false),
@@ -168,6 +173,25 @@ impl Importer<'_> {
             pools.push((object, range, self.out.generated.for_pool(condition, object.place)));
         }
         pools
+    }
+
+    /// Marks the subnets of the links whose subnets and pools differ in their additional classes.
+    fn find_local_classes<P, A>(&self, subnets: &mut [KeaSubnet<'_, P, A>]) {
+        let keys = if self.family == Family::V4 { &["pools"][..] } else { &["pools", "pd-pools"] };
+        let (mut firsts, mut local) = (BTreeMap::new(), BTreeSet::new());
+        for (position, KeaSubnet { level, .. }) in subnets.iter().enumerate() {
+            let link = level.network.ok_or(position);
+            let names = Vec::from_iter(level.additional.iter().map(|name| name.node.text()));
+            let mut pools = keys.iter().flat_map(|key| level.object.objects(key));
+            if pools.any(|pool| additional_classes(pool).next().is_some())
+                || *firsts.entry(link).or_insert_with(|| names.clone()) != names
+            {
+                local.insert(link);
+            }
+        }
+        for (position, KeaSubnet { level, .. }) in subnets.iter_mut().enumerate() {
+            level.has_local_classes = local.contains(&level.network.ok_or(position));
+        }
     }
 
     pub(super) fn keep_comment(&mut self, object: KeaObject<'_>) {
@@ -262,21 +286,6 @@ pub(super) fn guards(object: KeaObject<'_>) -> Vec<Vec<&str>> {
     };
     let lists = ["client-class", "client-classes"].map(|key| object.texts(key));
     lists.into_iter().filter(restricts).collect()
-}
-
-pub(super) fn additional_classes(object: KeaObject<'_>) -> impl Iterator<Item = Setting<'_>> {
-    let lists =
-        ["require-client-classes", "evaluate-additional-classes"].map(|it| object.items(it));
-    lists.into_iter().flatten().filter(|name| name.read(Some).is_some())
-}
-
-/// Kea 2 evaluates the additional classes of a shared network first, and Kea 3 those of a subnet.
-fn evaluation_order<'n>(outer: &[Setting<'n>], object: KeaObject<'n>) -> Vec<Setting<'n>> {
-    let mut names = Vec::from_iter(outer.iter().copied().chain(additional_classes(object)));
-    if names.iter().any(|name| name.key == "evaluate-additional-classes") {
-        names.rotate_left(outer.len());
-    }
-    names
 }
 
 fn relays<A: FromStr>(object: KeaObject<'_>) -> Option<Vec<A>> {

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 pub(crate) const MOVED_POOL: &str = "This pool had one address for one subscriber, and became a \
     host in hosts.jsonl. Its settings now take precedence over those of classes, and also apply to \
     the subscriber's other devices on this link.";
-const PRECEDENCE: &str = "The subscribers of this class, and of others like it, became hosts \
+pub(super) const PRECEDENCE: &str = "The subscribers of this class, and of others like it, became hosts \
     in hosts.jsonl. If one of them is also in an earlier class that sets the same option, boot \
     field or lease time, the subscriber's value can now take precedence. Remove one of the two.";
 const HIDDEN: &str = "This host and the others with its key replace classes. A client uses only \

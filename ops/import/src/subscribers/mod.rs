@@ -5,6 +5,7 @@
 //! than a class.
 
 mod classes;
+mod classes6;
 pub(crate) mod differences;
 mod families;
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! The hook libraries that are not translated, and their parameters.
 
-use super::{CONTROL_API, DDNS_TUNING, HISTORY, LIMITS, METRICS, RADIUS};
+use super::{CONTROL_API, DDNS_TUNING, HISTORY, METRICS, RADIUS};
 use super::{Rule, changed, missing, unneeded};
 
 pub(super) static UNKNOWN: Rule = missing(
@@ -57,11 +57,6 @@ pub(super) const RULES: &[Rule] = &[
          `config-control`.",
     ),
     missing(
-        "libdhcp_flex_option",
-        "To set options conditionally, add a [[class]] with a `match` expression (see \
-         docs/reference/classes.md). Option values cannot be computed from the request.",
-    ),
-    missing(
         "libdhcp_run_script",
         "To run the script for lease events, use `leasehold lease watch --exec PROGRAM --style \
          kea --cursor FILE`. Renewals do not run the script.",
@@ -79,5 +74,4 @@ pub(super) const RULES: &[Rule] = &[
     ),
     missing("libdhcp_radius", RADIUS),
     missing("libdhcp_ddns_tuning", DDNS_TUNING),
-    missing("libdhcp_limits", LIMITS),
 ];

@@ -16,6 +16,7 @@ const USER_CONTEXT: &str = "Only comments are carried over from `user-context`. 
 pub(super) const RULES: &[Rule] = &[
     // Hook libraries read some keys of `user-context`.
     missing("limits", LIMITS).inside("user-context"),
+    missing("*", LIMITS).inside("limits"),
     missing("ddns-tuning", DDNS_TUNING).inside("user-context"),
     missing("radius", RADIUS).inside("user-context"),
     missing("ping-check enable-ping-check", PING).inside("user-context"),
@@ -140,9 +141,9 @@ pub(super) const RULES: &[Rule] = &[
     // Reservations and classes.
     changed(
         "host-reservation-identifiers",
-        "Hosts are matched by client identifier, hardware address, circuit ID, remote ID, \
-         subscriber ID and relay ID, in that order. Reservations apply even if their identifier \
-         type is not in this list; remove those that should not.",
+        "Hosts are matched by client identifier, hardware address, [[key]], circuit ID, remote \
+         ID, subscriber ID and relay ID, in that order. Reservations apply even if their \
+         identifier type is not in this list; remove those that should not.",
     ),
     unneeded("ip-reservations-unique echo-client-id stash-agent-options", SAME).if_value("true"),
     changed(
@@ -155,17 +156,6 @@ pub(super) const RULES: &[Rule] = &[
         "A reservation cannot exclude a prefix. Put the reserved prefix in a [[prefix_pool]] \
          that sets `link_subnet`.",
     ),
-    missing(
-        "template-test",
-        "Template classes are not supported. To limit leases per subscriber line, set \
-         `addresses_per_circuit_id` or `addresses_per_remote_id` in a [[class]].",
-    ),
-    missing(
-        "require-client-classes evaluate-additional-classes",
-        "Kea's required (additional) classes cannot be imported for a pool. Copy each class's \
-         expression and options into a `when` section of the pool.",
-    )
-    .inside("pools pd-pools"),
     // Protocol.
     changed(
         "echo-client-id",

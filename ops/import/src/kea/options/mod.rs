@@ -58,17 +58,17 @@ pub(super) struct OptionList<'n> {
 
 impl Family {
     /// The space of top-level options.
-    fn space(self) -> &'static str {
+    pub(super) fn space(self) -> &'static str {
         if self == Family::V4 { "dhcp4" } else { "dhcp6" }
     }
 
     /// The option that carries the spaces `vendor-NUMBER`.
-    fn vendor_option(self) -> u16 {
+    pub(super) fn vendor_option(self) -> u16 {
         if self == Family::V4 { 125 } else { OptionCode::VENDOR_OPTS.0 }
     }
 
     /// Returns the advice for a top-level option whose value cannot be configured.
-    fn reserved(self, code: u16) -> Option<&'static str> {
+    pub(super) fn reserved(self, code: u16) -> Option<&'static str> {
         match self {
             Family::V4 => written_by_server(code.try_into().ok()?),
             Family::V6 if code == OptionCode::ADDR_REG_ENABLE.0 => None,
@@ -77,7 +77,7 @@ impl Family {
     }
 }
 
-fn enterprise(space: &str) -> Option<u32> {
+pub(super) fn enterprise(space: &str) -> Option<u32> {
     space.strip_prefix("vendor-")?.parse().ok()
 }
 
@@ -195,8 +195,7 @@ impl Importer<'_> {
             let advice = "Set `data` to the vendor's enterprise number, and import again.";
             return Ok(Entry { announces: Some(data.trim().parse().or(Err(advice))?), ..entry });
         }
-        let octets =
-            if is_csv { entry.definition.syntax.encode(data, self.sources) } else { binary(data) };
+        let octets = if is_csv { self.encode_csv(space, code, data) } else { binary(data) };
         let octets = octets.map_err(|reason| {
             format!(
                 "This value cannot be carried over: {reason}. Set the option manually (see \
@@ -206,7 +205,21 @@ impl Importer<'_> {
         Ok(Entry { octets, ..entry })
     }
 
-    fn option_code(&self, object: KeaObject<'_>, space: &str) -> Result<u16, &'static str> {
+    /// Encodes a value in the notation of `csv-format`.
+    pub(super) fn encode_csv(
+        &mut self,
+        space: &str,
+        code: u16,
+        data: &str,
+    ) -> Result<Vec<u8>, String> {
+        self.dictionary.definition(space, code).syntax.encode(data, self.sources)
+    }
+
+    pub(super) fn option_code(
+        &self,
+        object: KeaObject<'_>,
+        space: &str,
+    ) -> Result<u16, &'static str> {
         let named = object.text("name").and_then(|name| self.dictionary.code(space, name));
         let code = object.parse("code").or(named);
         let code = code.ok_or("Unknown option. Set it by its numeric code in network.toml.")?;

@@ -1,7 +1,9 @@
 //! Tests of the Kea importer, and the helpers that they share.
 
+mod classes;
 mod completeness;
 mod expressions;
+mod hooks;
 mod options;
 mod settings;
 
@@ -76,7 +78,7 @@ fn an_office_moves_in() {
             "classless-static-routes = [\"172.16.0.0/16 10.0.10.254\"]",
             "bootfile-name = \"EST5EDT4,M3.2.0/02:00\"",
             "vendor-specific-information = { controller = \"192.0.2.80\" }",
-            "chaddr[0..3] = 00:04:f2 or option.vendor-class-identifier = \"Cisco\"",
+            r#"option.vendor-class-identifier = "Cisco" or hex(chaddr[0..3], ":") = "00:04:f2""#,
             "classes = [\"known-clients\"]",
             "name = \"unknown-clients\"\nmatch = \"not known\"",
             "classes = [\"unknown-clients\"]",
@@ -93,6 +95,7 @@ fn check_test(test: &str, expected: &str) {
     let class = serde_json::json!({"name": "c", "test": test});
     let text = serde_json::json!({"Dhcp4": {"client-classes": [class]}}).to_string();
     let import = import(&text).expect("the class is valid");
+    ops_config::network("network.toml", &import.network).unwrap_or_else(|error| panic!("{error}"));
     let line = import.network.lines().find(|line| line.starts_with("match = "));
     let found = line.unwrap_or_default().trim_start_matches("match = ");
     let found = found.trim_matches(found.chars().next().unwrap_or_default());
@@ -129,8 +132,8 @@ fn tests_become_expressions_or_are_reported() {
     check("lcase(option[12].hex) == 'X' sor option[12].exists", "exists option.host-name");
     for reported in [
         "pkt.iface == 'eth0'",
-        "substring(option[60].hex,-1,1) == 'x'",
-        "option[12].hex == option[15].hex",
+        "split(option[60].hex, ':', 1) == 'x'",
+        "int8totext(option[60].hex) == '-1'",
         "option[93].text == '7'",
         "option[12].hex",
         "option[12",

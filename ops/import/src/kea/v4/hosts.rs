@@ -5,7 +5,6 @@ use super::{Layout, Level};
 use crate::condition::{Condition, Field, Kind};
 use crate::hosts::{Host, KeyKind};
 use crate::kea::Importer;
-use crate::kea::expression::Data;
 use crate::kea::hosts::{NOW_EVERYWHERE, identifier};
 use crate::kea::object::{KeaObject, Scope};
 use crate::network::{Reservation, Subnet};
@@ -103,32 +102,20 @@ impl Importer<'_> {
         host.parameters.boot = boot(object, &Scope::default());
         let values = self.host_options(object);
         host.parameters.options = self.options4(values);
-        let flexible = self.flexible_kind();
         let kinds = [
             ("hw-address", KeyKind::Mac),
             ("client-id", KeyKind::ClientId),
             ("circuit-id", KeyKind::CircuitId),
         ];
-        for (key, kind) in kinds.into_iter().chain(flexible.map(|kind| ("flex-id", kind))) {
+        for (key, kind) in kinds {
             host.keys.extend(identifier(object, key, |octets| Some((kind, octets))));
         }
+        self.add_flex_id(object, &mut host);
         host
     }
 
-    /// Returns the kind of key that `flex-id` is, if its expression is one whole field.
-    pub(in crate::kea) fn flexible_kind(&self) -> Option<KeyKind> {
-        match &self.flexible_key {
-            Some(Data::Part(part)) if (part.start, part.end) == (0, None) => {
-                key_kind(&part.field.name)
-            }
-            _ => None,
-        }
-    }
-
     fn reserve_by_expression(&mut self, object: KeaObject<'_>, host: Host, subnet: &mut Subnet) {
-        let flexible = |octets| self.flexible_key.clone()?.equals(octets).ok();
         let condition = identifier(object, "duid", Some).map(by_duid);
-        let condition = condition.or_else(|| identifier(object, "flex-id", flexible));
         let expression = condition.and_then(|condition| condition.text().ok());
         let address = host.addresses.first().copied().filter(|it| subnet.prefix.contains(*it));
         let has_room = subnet.reservations.len() < EXPRESSION_RESERVATIONS_MAX;
@@ -154,16 +141,4 @@ fn by_duid(octets: Vec<u8>) -> Condition {
     let identifier = Field::new("option.client-identifier", Kind::Any).whole();
     let duid = identifier.slice(5, None).among(vec![octets]);
     identifier.slice(0, Some(1)).among(vec![vec![0xff]]).and(duid)
-}
-
-fn key_kind(field: &str) -> Option<KeyKind> {
-    Some(match field {
-        "chaddr" => KeyKind::Mac,
-        "option.client-identifier" => KeyKind::ClientId,
-        "relay.circuit-id" => KeyKind::CircuitId,
-        "relay.remote-id" => KeyKind::RemoteId,
-        "relay.subscriber-id" => KeyKind::SubscriberId,
-        "relay.relay-id" => KeyKind::RelayId,
-        _ => return None,
-    })
 }

@@ -5,6 +5,8 @@ mod parameters;
 mod precedence;
 
 use super::classes::{KeaClass, Turn};
+use super::flex_option::Levels;
+use super::layers::Layer;
 use super::object::{KeaObject, Scope};
 use super::timers::VALID_SECONDS;
 use super::walk::{self, admitted};
@@ -14,6 +16,8 @@ use crate::network::{Class, Pool, SharedNetwork, Subnet};
 use crate::parameters::{LeaseTimes, Parameters};
 use crate::prefix::Prefix;
 use ops_config::limits::CLASSES_MAX;
+use std::collections::{BTreeMap, BTreeSet};
+use std::mem::take;
 use std::net::Ipv4Addr;
 
 type Level<'n> = walk::Level<'n, Ipv4Addr>;
@@ -42,8 +46,55 @@ impl Importer<'_> {
         self.global_hosts4(&layout);
         self.report_order_of_hosts();
         self.classes4(server);
-        precedence::arrange(&mut self.out.network, &mut self.out.hosts, self.report);
+        self.arrange4();
         self.out
+    }
+
+    /// Changes all levels so that each client gets the options that it got.
+    fn arrange4(&mut self) {
+        precedence::inherit_sending(&mut self.out.network, &mut self.out.hosts, self.report);
+        let (network, flex) = (&mut self.out.network, take(&mut self.flex_options));
+        let local = self.class_uses.local_classes(
+            (&mut network.classes, &self.out.hosts),
+            |class| &mut class.parameters,
+            self.report,
+        );
+        let moved = precedence::move_below_subnets(network, flex.overridden(), self.report);
+        let of_classes = &network.parameters.cases()[..moved];
+        let shared =
+            BTreeMap::from_iter(network.shared.iter().map(|own| (&own.name, &own.parameters)));
+        for (position, subnet) in network.subnets.iter_mut().enumerate() {
+            let outer =
+                Vec::from_iter(subnet.network.iter().filter_map(|name| shared.get(name).copied()));
+            let pools = subnet.pools.iter_mut().map(|pool| &mut pool.parameters);
+            local.place(position, (&mut subnet.parameters, pools), &outer, of_classes, self.report);
+        }
+        let mut links = Vec::from_iter(network.shared.iter_mut().map(|own| &mut own.parameters));
+        let mut stronger =
+            BTreeSet::from_iter(network.classes.iter().flat_map(|class| class.parameters.codes()));
+        for subnet in &mut network.subnets {
+            stronger.extend(subnet.reservations.iter().flat_map(|own| own.parameters.codes()));
+            links.extend(
+                subnet
+                    .pools
+                    .iter_mut()
+                    .map(|pool| &mut pool.parameters)
+                    .chain([&mut subnet.parameters]),
+            );
+        }
+        for host in &self.out.hosts {
+            stronger.extend(
+                host.parameters
+                    .codes()
+                    .into_iter()
+                    .chain(host.host_name.as_ref().map(|_| (None, 12))),
+            );
+        }
+        flex.apply(
+            self.family,
+            Levels { global: &mut network.parameters, links, stronger },
+            self.report,
+        );
     }
 
     fn subnet4(&mut self, old: &KeaSubnet<'_>) {
@@ -57,8 +108,10 @@ impl Importer<'_> {
             ..Subnet::new(old.prefix, level.object.place)
         };
         let link = Condition::on_links([subnet.link()].into_iter());
-        self.use_classes(level, &link);
+        let position = self.out.network.subnets.len();
+        self.use_classes(level, position, &link);
         for (object, (first, last), classes) in self.pools(level, "pools", range) {
+            self.use_pool_classes(level, object, (position, Some(subnet.pools.len())));
             let parameters = self.parameters4(object, &level.scope);
             subnet.pools.push(Pool { classes, parameters, ..Pool::new(first, last, object.place) });
         }
@@ -86,9 +139,7 @@ impl Importer<'_> {
         let mut classes =
             self.classes(server, |this, object| this.parameters4(object, &Scope::default()));
         for KeaClass { turn, class, settings } in &mut classes {
-            if *turn == Turn::Requested
-                && std::mem::take(&mut settings.lease) != LeaseTimes::default()
-            {
+            if *turn == Turn::Requested && take(&mut settings.lease) != LeaseTimes::default() {
                 self.report_late_lifetime(class);
             }
         }

@@ -10,10 +10,19 @@ use crate::network::Network;
 use crate::options::{Options, Sending};
 use crate::parameters::{Parameters, When};
 use crate::report::ImportReport;
+use ops_config::limits::CONDITIONALS_MAX;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Changes all levels so that each client gets the options that it got.
-pub(super) fn arrange(network: &mut Network, hosts: &mut [Host], report: &mut ImportReport) {
+const OUTRANKS_LINKS: &str = "Too many classes set this option to keep their values below those of \
+    the subnets and pools that also set it. The classes now take precedence. Remove the option from \
+    the classes whose clients should get the value of their subnet or pool.";
+
+/// Gives each option the `send` of the levels around it.
+pub(super) fn inherit_sending(
+    network: &mut Network,
+    hosts: &mut [Host],
+    report: &mut ImportReport,
+) {
     let global = network.parameters.options.clone();
     let mut of_networks = BTreeMap::new();
     for shared in &mut network.shared {
@@ -36,7 +45,6 @@ pub(super) fn arrange(network: &mut Network, hosts: &mut [Host], report: &mut Im
         inherit(&mut class.parameters, &global);
     }
     report_sending(network, hosts, report);
-    move_below_subnets(network);
 }
 
 /// Gives options the `send` of outer levels. Returns them with those of the outer levels.
@@ -108,11 +116,17 @@ fn report_sending(network: &Network, hosts: &[Host], report: &mut ImportReport) 
 }
 
 /// Moves the options of classes to the global level if a network, subnet or pool has them, too, or if
-/// a class restricts them to the members of another.
-fn move_below_subnets(network: &mut Network) {
+/// a class restricts them to the members of another, or if they are `overridden`. Returns the
+/// number of global `when` sections that it has put first.
+pub(super) fn move_below_subnets(
+    network: &mut Network,
+    overridden: impl Iterator<Item = u16>,
+    report: &mut ImportReport,
+) -> usize {
     let of_classes = network.classes.iter().flat_map(|class| tagged(&class.parameters));
-    let contested: BTreeSet<u8> =
-        of_links(network).chain(of_classes).flatten().map(|(code, _)| *code).collect();
+    let contested = of_links(network).chain(of_classes).flatten().map(|(code, _)| *code);
+    let contested = contested.chain(overridden.filter_map(|code| code.try_into().ok())).collect();
+    let contested = movable(network, contested, report);
     let mut moved = Vec::new();
     for class in &mut network.classes {
         let condition = Condition::Member(class.name.clone());
@@ -129,5 +143,35 @@ fn move_below_subnets(network: &mut Network) {
             moved.push(When { place: class.place.clone(), condition, parameters });
         }
     }
+    let len = moved.len();
     network.parameters.when.splice(..0, moved);
+    len
+}
+
+/// Returns those of these options for whose classes there are enough `when` sections. An option
+/// moves from all its classes or from none, so that their order is kept.
+fn movable(network: &Network, codes: BTreeSet<u8>, report: &mut ImportReport) -> BTreeSet<u8> {
+    let mut users: BTreeMap<u8, Vec<usize>> = BTreeMap::new();
+    for (position, class) in network.classes.iter().enumerate() {
+        let options =
+            class.parameters.options.iter().filter(|(_, own)| own.sending != Sending::Never);
+        for (code, _) in options.filter(|(code, _)| codes.contains(code)) {
+            users.entry(*code).or_default().push(position);
+        }
+    }
+    let mut users = Vec::from_iter(users);
+    users.sort_by_key(|(_, classes)| classes.len());
+    let (mut movable, mut moved) = (BTreeSet::new(), BTreeSet::new());
+    let room = CONDITIONALS_MAX.saturating_sub(network.parameters.when.len());
+    for (code, classes) in users {
+        if moved.len() + classes.iter().filter(|class| !moved.contains(*class)).count() <= room {
+            movable.insert(code);
+            moved.extend(classes);
+        } else {
+            let shown =
+                format!("option {} of {} classes", network.definitions.name(code), classes.len());
+            report.missing(&network.classes[classes[0]].place, &shown, OUTRANKS_LINKS);
+        }
+    }
+    movable
 }

@@ -1,14 +1,12 @@
 //! Reservations of kea-dhcp6.
 
 use super::{Layout, Level};
-use crate::hosts::{HostKey, KeyKind, key_text};
+use crate::hosts::{KeyKind, key_text};
 use crate::kea::Importer;
-use crate::kea::expression::Data;
 use crate::kea::hosts::{NOW_EVERYWHERE, identifier};
 use crate::kea::object::KeaObject;
 use crate::report::Weight::Missing;
 use crate::v6::hosts::{Host6, key_of_option};
-use crate::v6::options::option_code;
 use crate::v6::parse_prefix;
 use replication_ledger::Prefix6;
 use server_wire::v6::OptionCode;
@@ -34,9 +32,9 @@ impl Importer<'_> {
         let keys = [
             identifier(object, "hw-address", |mac| (mac.len() == 6).then_some((KeyKind::Mac, mac))),
             identifier(object, "duid", |duid| key_of_option(OptionCode::CLIENT_ID.0, &duid)),
-            identifier(object, "flex-id", |value| self.flexible_key6(&value)),
         ];
         host.keys.extend(keys.into_iter().flatten());
+        self.add_flex_id(object, &mut host);
         let Some((kind, octets)) = host.keys.first() else {
             let advice = "This host has no supported identifier. Add it with `leasehold host add`.";
             return object.skip(self.report, Missing, "a reservation", advice);
@@ -53,12 +51,5 @@ impl Importer<'_> {
             ..Host6::default()
         }));
         self.out.hosts.push(host);
-    }
-
-    /// Converts a flexible identifier, if it is the whole value of an option that identifies hosts.
-    fn flexible_key6(&self, value: &[u8]) -> Option<HostKey> {
-        let Some(Data::Part(part)) = &self.flexible_key else { return None };
-        let (_, name) = part.field.name.split_once('.')?;
-        key_of_option(option_code(name)?, value).filter(|_| (part.start, part.end) == (0, None))
     }
 }

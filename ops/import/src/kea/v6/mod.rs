@@ -9,11 +9,14 @@ mod server_id;
 mod subnets;
 
 use super::classes::{KeaClass, Turn};
+use super::flex_option::Levels;
+use super::layers::Layer;
 use super::object::KeaObject;
 use super::timers::{PREFERRED_SECONDS, VALID_SECONDS};
 use super::{Importer, Output, walk};
 use crate::network::Class;
 use crate::report::Weight::Missing;
+use crate::v6::options::Options6;
 use crate::v6::parameters::Parameters6;
 use crate::v6::{Network6, parse_prefix, vendor};
 use replication_ledger::Prefix6;
@@ -37,16 +40,50 @@ impl Importer<'_> {
         network.parameters = self.global6(&layout);
         let shared = layout.networks.iter().map(|it| (it.network, self.link_parameters6(it)));
         let shared: BTreeMap<_, _> = shared.collect();
-        for subnet in &layout.subnets {
-            network.subnets.push(self.subnet6(subnet, shared.get(&subnet.level.network)));
+        for (position, subnet) in layout.subnets.iter().enumerate() {
+            network.subnets.push(self.subnet6(subnet, position, shared.get(&subnet.level.network)));
         }
         self.hosts6(&layout);
         network.classes = self.classes6(server);
         network.hosts = std::mem::take(&mut self.out.hosts);
         keep_stateless_service(&mut network);
         differences::report(&layout, &network, self.report);
-        precedence::arrange(&mut network, self.report);
+        self.arrange6(&mut network);
         (network, self.out)
+    }
+
+    /// Changes all levels so that each client gets the options that it got.
+    fn arrange6(&mut self, network: &mut Network6) {
+        precedence::arrange_sending(network, self.report);
+        let local = self.class_uses.local_classes(
+            (&mut network.classes, &network.hosts),
+            |class| &mut **class.ipv6.get_or_insert_default(),
+            self.report,
+        );
+        let flex = std::mem::take(&mut self.flex_options);
+        let moved = precedence::move_below_subnets(network, flex.overridden(), self.report);
+        let of_classes = &network.parameters.cases()[..moved];
+        let mut links = Vec::new();
+        for (position, subnet) in network.subnets.iter_mut().enumerate() {
+            let pools = subnet.pools.iter_mut().map(|pool| &mut pool.parameters);
+            local.place(position, (&mut subnet.parameters, pools), &[], of_classes, self.report);
+            links.extend(
+                subnet
+                    .pools
+                    .iter_mut()
+                    .map(|pool| &mut pool.parameters)
+                    .chain([&mut subnet.parameters]),
+            );
+        }
+        let of_hosts = network.hosts.iter().flat_map(|host| &host.ipv6).map(|own| &own.options);
+        let of_classes =
+            network.classes.iter().flat_map(|class| &class.ipv6).map(|own| &own.options);
+        let stronger = of_hosts.chain(of_classes).flat_map(Options6::keys).collect();
+        flex.apply(
+            self.family,
+            Levels { global: &mut network.parameters, links, stronger },
+            self.report,
+        );
     }
 
     fn global6(&mut self, layout: &Layout<'_>) -> Parameters6 {

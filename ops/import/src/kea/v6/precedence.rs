@@ -11,11 +11,11 @@ use crate::v6::parameters::{Parameters6, When6};
 use ops_config::limits::CONDITIONALS_MAX;
 use std::collections::{BTreeMap, BTreeSet};
 
-pub(super) fn arrange(network: &mut Network6, report: &mut ImportReport) {
+/// Gives each option the `send` of the levels around it.
+pub(super) fn arrange_sending(network: &mut Network6, report: &mut ImportReport) {
     inherit_sending(network);
     report_suppressed(network, report);
     report_forced(network, report);
-    move_below_subnets(network, report);
 }
 
 pub(super) fn inherit(level: &mut Parameters6, outer: &Options6) {
@@ -76,14 +76,20 @@ fn links(network: &Network6) -> impl Iterator<Item = (&FileLine, &Parameters6)> 
     })
 }
 
-/// Turns the options of classes into global conditional ones, if something must override them.
-fn move_below_subnets(network: &mut Network6, report: &mut ImportReport) {
+/// Turns the options of classes into global conditional ones, if something must override them,
+/// or if they are `overridden`. Returns the number of global `when` sections that it has put first.
+pub(super) fn move_below_subnets(
+    network: &mut Network6,
+    overridden: impl Iterator<Item = u16>,
+    report: &mut ImportReport,
+) -> usize {
     let links = || links(network).map(|(_, level)| level);
     let classes = network.classes.iter().filter_map(|class| class.ipv6.as_deref());
     let tagged =
         links().chain(classes).flat_map(|level| &level.when).map(|when| &when.parameters.options);
     let contested = links().map(|level| &level.options).chain(tagged);
-    let contested: BTreeSet<_> = contested.flat_map(Options6::keys).collect();
+    let contested: BTreeSet<_> =
+        contested.flat_map(Options6::keys).chain(overridden.map(|code| (None, code))).collect();
     let mut moved = Vec::new();
     for class in &mut network.classes {
         let Some(own) = &mut class.ipv6 else { continue };
@@ -109,5 +115,7 @@ fn move_below_subnets(network: &mut Network6, report: &mut ImportReport) {
             report.changed(&class.place, &class.name, advice);
         }
     }
+    let len = moved.len();
     network.parameters.when.splice(..0, moved);
+    len
 }

@@ -10,7 +10,12 @@ use replication_ledger::{Prefix6, Range6};
 
 impl Importer<'_> {
     /// `shared` has the settings of the subnet's shared network.
-    pub(super) fn subnet6(&mut self, old: &KeaSubnet<'_>, shared: Option<&Parameters6>) -> Subnet6 {
+    pub(super) fn subnet6(
+        &mut self,
+        old: &KeaSubnet<'_>,
+        position: usize,
+        shared: Option<&Parameters6>,
+    ) -> Subnet6 {
         let level = &old.level;
         let mut subnet = Subnet6::new(old.prefix, level.object.place);
         subnet.id = old.id;
@@ -22,7 +27,7 @@ impl Importer<'_> {
             precedence::inherit(&mut subnet.parameters, &shared.options);
             subnet.parameters = subnet.parameters.within(shared);
         }
-        self.use_classes(level, &on_links(std::slice::from_ref(&subnet)));
+        self.use_classes(level, position, &on_links(std::slice::from_ref(&subnet)));
         if !level.guards.is_empty() {
             let advice = "This subnet's client class now controls access to the subnet's pools, \
                 not to the whole subnet. Reservations, options and the other subnets of a shared \
@@ -32,6 +37,7 @@ impl Importer<'_> {
         let pools =
             [self.pools(level, "pools", addresses), self.pools(level, "pd-pools", prefixes)];
         for (object, (range, length), classes) in pools.into_iter().flatten() {
+            self.use_pool_classes(level, object, (position, Some(subnet.pools.len())));
             subnet.pools.push(Pool6 {
                 classes,
                 link_subnet: length.and_then(|length| self.link_subnet(object, length)),

@@ -1,0 +1,100 @@
+//! Required classes, and a class for each subscriber.
+
+use super::check;
+use serde_json::{Value, json};
+
+const EXACT: &str = "Everything was carried over.";
+
+fn option(code: u16, data: &str) -> Value {
+    json!([{"code": code, "data": data}])
+}
+
+fn required(name: &str, test: &str, options: Value) -> Value {
+    json!({"name": name, "test": test, "only-if-required": true, "option-data": options})
+}
+
+/// Returns a shared network with two subnets, of which the first has these keys.
+fn site(classes: Value, mut first: Value) -> String {
+    first["subnet"] = "10.0.1.0/24".into();
+    let network = json!({"name": "site", "subnet4": [first, {"subnet": "10.0.2.0/24"}]});
+    json!({"Dhcp4": {"client-classes": classes, "shared-networks": [network]}}).to_string()
+}
+
+#[test]
+fn a_required_class_applies_only_to_its_subnet() {
+    let class = required("east", "member('ALL')", option(15, "east"));
+    let subnet = "id = 1\nnetwork = \"site\"\noptions = { domain-name = \"east\" }";
+    let keys = json!({"require-client-classes": ["east"]});
+    check(&site(json!([class]), keys.clone()), &[subnet, "![[class]]", EXACT]);
+    let own = json!({"require-client-classes": ["east"], "option-data": option(15, "own")});
+    check(&site(json!([class]), own), &["!\"east\"", EXACT]);
+    let other = required("later", "member('east')", option(26, "1400"));
+    let both = json!({"require-client-classes": ["east", "later"]});
+    check(
+        &site(json!([class, other]), both),
+        &["domain-name = \"east\", interface-mtu = 1400", EXACT],
+    );
+    let tagged = json!({"name": "a", "option-data": [{"code": 26, "data": "1400", "client-classes": ["east"]}]});
+    check(&site(json!([class, tagged]), keys), &["NOT CARRIED OVER", "no longer members"]);
+}
+
+#[test]
+fn other_classes_outrank_the_required_class_of_a_pool() {
+    let classes = json!([
+        required("late", "option[12].exists", option(15, "late")),
+        {"name": "early", "test": "option[77].exists", "option-data": option(15, "early")},
+    ]);
+    let pools = json!({"pools": [
+        {"pool": "10.0.1.8/30", "require-client-classes": ["late"]},
+        {"pool": "10.0.1.16/30", "option-data": option(15, "pool")},
+    ]});
+    let order = "[[subnet.pool.when]]\nmatch = 'member \"early\"'\noptions = { domain-name = \"early\" }\n\n\
+        # kea.conf:1\n[[subnet.pool.when]]\nmatch = \"exists option.host-name\"";
+    check(&site(classes, pools), &[order, "![[subnet.when]]", EXACT]);
+}
+
+#[test]
+fn a_prefix_pool_can_require_a_class() {
+    let pool = json!({"prefix": "fd01::", "prefix-len": 48, "delegated-len": 56, "require-client-classes": ["a"]});
+    let config = json!({"Dhcp6": {
+        "client-classes": [required("a", "option[15].exists", option(23, "fd00::53"))],
+        "subnet6": [{"subnet": "fd00::/64", "pd-pools": [pool]}],
+    }});
+    let when =
+        r#"when = [{ match = "exists option6.user-class", options = { dns-servers = ["fd00::53"]"#;
+    check(&config.to_string(), &[when, "![[class]]", "!require-client-classes"]);
+}
+
+fn subscribers(subnet_options: Value) -> String {
+    let classes = (0..300).map(|n| {
+        let test = format!("hexstring(substring(relay4[1].hex, -2, 2), '') == '{n:04x}'");
+        json!({"name": format!("c{n}"), "test": test, "option-data": option(66, &format!("s{n}"))})
+    });
+    let pools = (0..300).map(|n| json!({"pool": format!("10.0.{}.{}/32", 1 + n / 100, n % 100), "client-class": format!("c{n}")}));
+    let subnet = json!({"subnet": "10.0.0.0/16", "pools": Value::from_iter(pools), "option-data": subnet_options});
+    json!({"Dhcp4": {"client-classes": Value::from_iter(classes), "subnet4": [subnet]}}).to_string()
+}
+
+#[test]
+fn classes_of_subscribers_become_hosts() {
+    let host =
+        r#"["subscriber=012b"],"address":["10.0.3.99"],"options":{"tftp-server-name":"s299"}"#;
+    check(&subscribers(option(3, "10.0.0.1")), &[host, EXACT]);
+    check(&subscribers(option(66, "own")), &[host, "NOT CARRIED OVER", "of 300 classes"]);
+}
+
+#[test]
+fn ipv6_classes_of_subscribers_become_hosts() {
+    let classes = (0..300).map(|n| {
+        let test = format!("relay6[-1].option[18].hex == 'line{n}'");
+        json!({"name": format!("c{n}"), "test": test, "valid-lifetime": 7200, "option-data": option(23, &format!("fd00::{n}"))})
+    });
+    let pools = (0..300).map(|n| {
+        json!({"prefix": format!("fd01:{n}::"), "prefix-len": 48, "delegated-len": 48, "client-class": format!("c{n}")})
+    });
+    let subnet = json!({"subnet": "fd00::/64", "pd-pools": Value::from_iter(pools)});
+    let config =
+        json!({"Dhcp6": {"client-classes": Value::from_iter(classes), "subnet6": [subnet]}});
+    let host = r#"["subscriber=line299"],"classes":["subscriber-lifetimes"],"ipv6":{"options":{"dns-servers":["fd00::299"]},"prefix":["fd01:299::/48"],"subnet":"fd00::/64"}"#;
+    check(&config.to_string(), &[host, "![[prefix_pool]]", "!would refuse", "!precedence"]);
+}
