@@ -146,7 +146,7 @@ pub(crate) fn get(call: &mut Call<impl Server>) -> Result<Reply> {
         .filter(|it| family.pick(it.family.has_ipv4(), it.family.has_ipv6()));
     let global = json!({
         "hooks-libraries": HOOKS.map(|name| json!({ "library": format!("libdhcp_{name}.so") })),
-        "host-reservation-identifiers": reservations::identifier::writable_kinds(family),
+        "host-reservation-identifiers": reservations::identifier::writable_kinds(family, settings),
         "option-data": family.pick(option_data4(&settings.options), option_data6(&settings.ipv6.options)),
         "client-classes": Value::from_iter(classes.map(|class| json!({ "name": class.name }))),
         "reservations-global": true,

@@ -5,7 +5,7 @@ use ops_config::HostEntry;
 use ops_config::edit::Family;
 use replication_ledger::{
     Batch, Command, HostChange, LedgerView, LogTime, MemberId, Outcome, Proposal, ReferenceTable,
-    ReplacedHost, Role, Salt, Session, SubnetIds, Timestamp, apply,
+    ReplacedHost, Role, Salt, Session, SubnetIds, Timestamp, Version, apply,
 };
 use serde_json::Value;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -49,10 +49,20 @@ pub(crate) struct Fixture {
 
 impl Fixture {
     pub(crate) fn configured() -> Fixture {
+        Fixture::with_network(NETWORK, SubnetIds::SINCE)
+    }
+
+    /// Returns the usual server with these `[[key]]` sections.
+    #[cfg(test)]
+    pub(crate) fn with_keys(keys: &str) -> Fixture {
+        Fixture::with_network(&format!("{keys}{NETWORK}"), Version(9))
+    }
+
+    fn with_network(text: &str, version: Version) -> Fixture {
         let (fixture, member) = (Fixture::default(), MemberId(1));
         let mut settings =
-            Box::new(ops_config::network("network.toml", NETWORK).expect("it is valid"));
-        settings.source = ops_config::compress(NETWORK);
+            Box::new(ops_config::network("network.toml", text).expect("it is valid"));
+        settings.source = ops_config::compress(text);
         for command in [
             Command::Enroll {
                 member,
@@ -62,7 +72,7 @@ impl Fixture {
                 key: None,
             },
             Command::ContactRestored { member, session: Session(1) },
-            Command::RaiseVersion { version: SubnetIds::SINCE },
+            Command::RaiseVersion { version },
             Command::SetSalt(Salt(7)),
             Command::Configure { replaces_revision: 0, settings },
         ] {

@@ -2,6 +2,7 @@
 //!
 //! A change must leave the host's other reservations exactly as they are, or it is refused.
 
+use super::identifier::Identifier;
 use super::note::{Extras, Note};
 use super::search::{Search, Selector};
 use super::written::Written;
@@ -14,7 +15,6 @@ use ops_config::{HostBoot, HostEntry, HostEntry6, host_entry};
 use replication_ledger::{Globals, Host, HostScope, LedgerView, VpnNumber};
 use serde_json::Value;
 use std::collections::BTreeMap;
-use std::mem::discriminant;
 use std::sync::Arc;
 
 /// The most characters of an identifier in the name of a host.
@@ -34,7 +34,7 @@ pub(crate) fn add(call: &mut Call<impl Server>) -> Result<Answer> {
         }
         let edit = match twin(&written, subnet, view) {
             Some(host) => Edit::of(host, written.family, written.subnet_id, globals),
-            None => Edit::of_new_host(&written, subnet, view),
+            None => Edit::of_new_host(&written, subnet, view)?,
         };
         edit.write(&written, subnet, "added")
     })
@@ -55,9 +55,9 @@ pub(crate) fn delete(call: &mut Call<impl Server>) -> Result<Answer> {
         let Some(old) = changeable(search.find_single(&selector, view))? else {
             return Ok(Answer::Reply(Reply::not_found("Host not deleted (not found).")));
         };
-        if let Selector::Identifier(identifier, keys) = &selector {
-            let alike = old.host.keys.iter().filter(|own| keys.iter().any(|it| discriminant(it) == discriminant(own)));
-            if alike.count() > 1 {
+        if let Selector::Identifier(identifier, family) = &selector {
+            let mut own = old.host.keys.iter().filter_map(|key| Identifier::of(key, *family, &view.globals().settings));
+            if own.any(|other| other.kind == identifier.kind && other != *identifier) {
                 return Err(format!(
                     "host {} has more than one {}; delete the reservation by 'ip-address', or use `leasehold host set`",
                     old.host.name, identifier.kind
@@ -139,7 +139,7 @@ impl<'g> Edit<'g> {
         written: &Written,
         subnet: Option<AnySubnet<'_>>,
         view: &'g impl LedgerView,
-    ) -> Self {
+    ) -> Result<Self> {
         let (place, globals) = ((written.family.pick(4, 6), written.subnet_id), view.globals());
         let digits = written.identifier.text().replace(':', "").to_lowercase();
         let base = format!("kea{}-{}-{digits:.NAMED_LEN_MAX$}", place.0, place.1);
@@ -148,10 +148,10 @@ impl<'g> Edit<'g> {
         let name = names.find(|name| view.hosts().get(name).is_none()).unwrap_or_default();
         let host = Host {
             vpn: vpn_of(subnet),
-            ..Host::new(&name, written.identifier.keys(written.family))
+            ..Host::new(&name, written.identifier.new_keys(written.family, &globals.settings)?)
         };
         let entry = HostEntry { version: None, ..host_entry(&host, globals) };
-        Edit { globals, entry, place, others: BTreeMap::new() }
+        Ok(Edit { globals, entry, place, others: BTreeMap::new() })
     }
 
     /// Starts with the host of a reservation, less the reserved addresses and prefixes.

@@ -77,7 +77,7 @@ impl Entry {
         finder: &SubnetFinder,
     ) -> Option<Reservation> {
         if self.host.name.is_empty() {
-            return Reservation::whole(&self.host, family, self.subnet_id);
+            return Reservation::whole(&self.host, family, self.subnet_id, view.globals());
         }
         let all =
             Reservation::all_of(view.hosts().get(&self.host.name)?, family, view.globals(), finder);

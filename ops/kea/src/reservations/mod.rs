@@ -20,7 +20,7 @@ use crate::subnets::{AnySubnet, NO_SUBNET, SubnetFinder};
 use identifier::Identifier;
 use note::Note;
 use ops_config::edit::Family;
-use replication_ledger::{Boot, Globals, Host, HostScope, Prefix6, ReservationKey, VpnNumber};
+use replication_ledger::{Boot, Globals, Host, HostScope, Prefix6, VpnNumber};
 use serde_json::{Value, json};
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -41,8 +41,13 @@ pub(crate) struct Reservation {
 
 impl Reservation {
     /// Returns everything that the host has for this family.
-    fn whole(host: &Arc<Host>, family: Family, subnet_id: u32) -> Option<Reservation> {
-        let identifier = Identifier::first_of(&host.keys, family)?;
+    fn whole(
+        host: &Arc<Host>,
+        family: Family,
+        subnet_id: u32,
+        globals: &Globals,
+    ) -> Option<Reservation> {
+        let identifier = Identifier::first_of(&host.keys, family, &globals.settings)?;
         let (addresses, prefixes) = match (family, &host.ipv6) {
             (Family::Ipv4, _) => (host.addresses.iter().copied().map(IpAddr::V4).collect(), vec![]),
             (_, Some(part)) => {
@@ -67,7 +72,9 @@ impl Reservation {
         globals: &Globals,
         finder: &SubnetFinder,
     ) -> Vec<Reservation> {
-        let Some(whole) = Reservation::whole(host, family, NO_SUBNET) else { return Vec::new() };
+        let Some(whole) = Reservation::whole(host, family, NO_SUBNET, globals) else {
+            return Vec::new();
+        };
         let named: Option<(HostScope, IpAddr)> = match family {
             Family::Ipv4 => host.subnet.map(|it| (it.into(), it.address.into())),
             Family::Ipv6 => host.subnet6().map(|it| (it.into(), it.address.into())),
@@ -79,7 +86,7 @@ impl Reservation {
             }
             None if Note::parse(&host.note).extras(family).global => Some(NO_SUBNET),
             None if !whole.addresses.is_empty() => return whole.split(globals),
-            None if !is_meant_for(host, family) => None,
+            None if !is_meant_for(host, family, globals) => None,
             None => Some(finder.id(globals, host.vpn, None, whole.prefixes.first().copied()))
                 .filter(|id| *id != NO_SUBNET || host.vpn == VpnNumber::GLOBAL),
         };
@@ -136,9 +143,12 @@ impl Reservation {
 }
 
 /// Decides whether a host without a subnet or address of this family is listed for it.
-fn is_meant_for(host: &Host, family: Family) -> bool {
+fn is_meant_for(host: &Host, family: Family, globals: &Globals) -> bool {
     let has_ipv6 = host.ipv6.is_some()
-        || host.keys.iter().any(|key| matches!(key, ReservationKey::Duid(_)))
+        || host
+            .keys
+            .iter()
+            .any(|key| Identifier::of(key, Family::Ipv4, &globals.settings).is_none())
         || Note::parse(&host.note).extras(Family::Ipv6).global;
     let has_ipv4 = !host.options.is_empty() || host.boot != Boot::default();
     family.pick(host.subnet6().is_none() && (has_ipv4 || !has_ipv6), has_ipv6)

@@ -17,13 +17,13 @@ use std::sync::Arc;
 pub(crate) enum Selector {
     /// An address, or the start of a delegated prefix.
     Address(IpAddr),
-    Identifier(Identifier, Vec<ReservationKey>),
+    Identifier(Identifier, Family),
     Hostname(String),
 }
 
 impl Selector {
     pub(super) fn of(identifier: &Identifier, family: Family) -> Selector {
-        Selector::Identifier(identifier.clone(), identifier.keys(family))
+        Selector::Identifier(identifier.clone(), family)
     }
 
     /// Reads an address or an identifier. As in Kea, an address takes precedence.
@@ -48,7 +48,9 @@ impl Selector {
     ) -> bool {
         match self {
             Selector::Address(wanted) => addresses.into_iter().any(|ip| ip == *wanted),
-            Selector::Identifier(_, wanted) => keys.iter().any(|key| wanted.contains(key)),
+            Selector::Identifier(wanted, family) => {
+                keys.iter().any(|key| Identifier::shown(key, *family).as_ref() == Some(wanted))
+            }
             Selector::Hostname(wanted) => {
                 hostname.is_some_and(|it| it.eq_ignore_ascii_case(wanted))
             }
@@ -66,7 +68,8 @@ impl Selector {
                 let keys = vpns(globals).flat_map(|vpn| globals.spaces.keys_around(vpn, *ip));
                 keys.filter_map(|(_, key)| table.with_lease_key(key)).collect()
             }
-            Selector::Identifier(_, keys) => {
+            Selector::Identifier(identifier, family) => {
+                let keys = identifier.keys(*family, &globals.settings);
                 keys.iter().filter_map(HostKey::of).flat_map(|key| table.with_key(key)).collect()
             }
             Selector::Hostname(name) => table.with_label(label_hash(name.as_bytes())).collect(),
@@ -102,7 +105,7 @@ pub(crate) fn configured(
             (Family::Ipv6, found.map(as_host6).collect())
         }
     };
-    let whole = |host| Reservation::whole(&Arc::new(host), family, subnet.id(globals));
+    let whole = |host| Reservation::whole(&Arc::new(host), family, subnet.id(globals), globals);
     hosts.into_iter().filter_map(whole).collect()
 }
 

@@ -1,6 +1,6 @@
 //! The argument of `reservation-add` and `reservation-update`.
 
-use super::identifier::{Identifier, KINDS, writable_kinds};
+use super::identifier::{Identifier, KINDS, built_in_kinds};
 use super::note::Note;
 use super::search::check_target;
 use super::{DROP, options_of};
@@ -137,7 +137,7 @@ fn hostname(fields: &mut Arguments) -> Result<Option<String>> {
 }
 
 fn identifier(fields: &mut Arguments, family: Family) -> Result<Identifier> {
-    let (kinds, mut given) = (writable_kinds(family), Vec::new());
+    let (kinds, mut given) = ([built_in_kinds(family), &["flex-id"]].concat(), Vec::new());
     let advice = format!("specify exactly one of {}", kinds.join(", "));
     for kind in KINDS {
         given.extend(fields.text(kind)?.map(|text| (kind, text)));

@@ -220,3 +220,51 @@ fn an_imported_global_reservation_with_an_address_keeps_subnet_id_0() {
         assert_eq!(with_host(other).call(4, "reservation-del", by_mac(0))["result"], 3);
     }
 }
+
+fn by_flex_id(subnet: u32) -> Value {
+    json!({"subnet-id": subnet, "identifier-type": "flex-id", "identifier": "'p7'"})
+}
+
+#[test]
+fn a_flexible_identifier_is_written_to_the_keys_of_its_family() {
+    let server = Fixture::with_keys(
+        r#"key = [
+            { name = "flex-id", value = "relay.circuit-id" },
+            { name = "flex-id-2", value = "relay.remote-id" },
+            { name = "flex-id-3", value = "relay6.interface-id", family = "ipv6" },
+            { name = "modem", value = "relay.subscriber-id" },
+        ]"#,
+    );
+    let reservation = |subnet| reserve(subnet, &json!({"hw-address": "", "flex-id": "'p7'"}));
+    let config = server.done(4, "config-get", Value::Null);
+    assert_eq!(config["Dhcp4"]["host-reservation-identifiers"][3], "flex-id");
+    for subnet in [0, 1] {
+        server.done(4, "reservation-add", reservation(subnet));
+        assert_eq!(hosts(&server)[0].key, ["flex-id=p7", "flex-id-2=p7"]);
+        server.refused(4, "reservation-add", reservation(subnet), "already exists");
+        server.done(4, "reservation-update", reservation(subnet));
+        assert_eq!(server.call(6, "reservation-get", by_flex_id(subnet))["result"], 3);
+        server.done(6, "reservation-add", reservation(subnet));
+        assert_eq!(hosts(&server)[1].key, ["flex-id-3=p7"]);
+        for version in [4, 6] {
+            let all = server.done(version, "reservation-get-all", json!({"subnet-id": subnet}));
+            let flexible =
+                all["hosts"].as_array().unwrap().iter().filter(|host| host["flex-id"] == "7037");
+            assert_eq!(flexible.count(), 1, "{all}");
+            server.done(version, "reservation-del", by_flex_id(subnet));
+        }
+        assert_eq!(hosts(&server), []);
+    }
+}
+
+#[test]
+fn the_value_of_any_key_is_found_as_a_flexible_identifier() {
+    let server =
+        Fixture::with_keys(r#"key = [{ name = "line", value = "duid[2..]", family = "ipv6" }]"#);
+    let entry = serde_json::from_value(json!({"name": "ours", "key": ["line=p7"]})).unwrap();
+    server.set_host("ours", Some(&entry)).unwrap();
+    assert_eq!(server.done(6, "reservation-get", by_flex_id(0))["flex-id"], "7037");
+    assert_eq!(server.call(4, "reservation-get-all", json!({"subnet-id": 0}))["result"], 3);
+    let other = reserve(0, &json!({"hw-address": "", "flex-id": "'p8'"}));
+    server.refused(6, "reservation-add", other, "needs a [[key]]");
+}
