@@ -12,7 +12,7 @@ pub(crate) struct Circumstances {
     pub(crate) now: Timestamp,
     /// The old server's previous lease of the address.
     pub(crate) previous: Option<OldLease>,
-    /// A DHCPv4 client gets a new lease, which a failover pair limits to its MCLT.
+    /// A DHCPv4 client may get a new lease, which a failover pair limits to its MCLT.
     pub(crate) is_first_lease: bool,
     /// Leasehold returns the rest of a running lease.
     pub(crate) continues_lease: bool,

@@ -275,3 +275,39 @@ fn clients_of_a_vpn_are_compared_in_their_vpn() {
     let report = replay(&network, &file);
     assert_eq!((report.verdict, report.totals.compared_ipv4), (Verdict::Match, 3), "{report}");
 }
+
+#[test]
+fn a_rapid_commit_of_another_address_is_followed_by_its_renewal() {
+    let discover = Message4::new(DISCOVER, 1).with(80, &[]);
+    let ack = discover.reply(ACK, 50).with(80, &[]);
+    let file = Recording::default().exchange(&discover, &ack).wait(1800).renew(1, 50).pcap();
+    let report = replay(&in_subnet("clients = { rapid_commit = true }"), &file);
+    assert_eq!((report.verdict, report.leases.inferred), (Verdict::Match, 0), "{report}");
+    assert_groups(&replay(NETWORK, &file), &["option: rapid-commit (80) (1)"], &[]);
+}
+
+#[test]
+fn bootp_clients_are_compared() {
+    let mut request = Message4::new(DISCOVER, 1);
+    let mut reply = request.reply(ACK, 200);
+    request.options.clear();
+    reply.options.retain(|code, _| [1, 3].contains(code));
+    let mut recording = Recording::default();
+    recording.exchange(&request, &reply);
+    let check = |setting: &str| {
+        with_host(
+            &in_subnet(&format!("clients = {{ bootp = '{setting}' }}")),
+            &recording,
+            "10.0.0.200",
+        )
+    };
+    assert_eq!(check("reserved").verdict, Verdict::Match, "{}", check("reserved"));
+    assert_groups(&check("no"), &["unserved: bootp (1)"], &[]);
+}
+
+#[test]
+fn a_request_that_only_the_old_server_can_decode_is_a_fault() {
+    let discover = Message4::new(DISCOVER, 1).with(50, &[10, 0, 0]).with(53, &[DISCOVER; 2]);
+    let file = Recording::default().exchange(&discover, &discover.reply(2, 50)).pcap();
+    assert_groups(&replay(NETWORK, &file), &["unserved: option_length (1)"], &[]);
+}

@@ -147,7 +147,7 @@ impl<T: LedgerTable> Replay<T> {
         let circumstances = Circumstances {
             now: ledger.now,
             previous,
-            is_first_lease: starts_over,
+            is_first_lease: case.request.header.ciaddr.is_unspecified(),
             continues_lease: starts_over
                 && (is_known || !is_granted && !others.is_empty())
                 && case.request.lease_time_seconds().is_none(),
