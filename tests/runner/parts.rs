@@ -208,6 +208,12 @@ pub(crate) const PARTS: &[Part] = &[
         ..SYSTEM
     },
     Part {
+        name: "replay",
+        about: "replays of real dhcpd, Kea and dnsmasq captures, with planted mistakes",
+        steps: &[Script("replay", "python3 -B tests/differential/replay.py")],
+        ..SYSTEM
+    },
+    Part {
         name: "differential4",
         about: "DHCPv4 conversations with a pair, compared with Kea and dhcpd",
         steps: &[Script("differential4", "python3 -B tests/differential/dhcpv4.py")],

@@ -1,0 +1,47 @@
+"""An old server with its configuration, its clients, and the mistakes to plant."""
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Protocol
+
+import lab
+
+
+class Traffic(Protocol):
+    captured_replies: int
+
+    def before_capture(self) -> None: ...
+
+    def during_capture(self) -> None: ...
+
+
+@dataclass(frozen=True)
+class Mistake:
+    name: str
+    # The start of `cause: subject` of a group.
+    fault: str
+    # A text of the old configuration, and its replacement.
+    correct: str = ""
+    wrong: str = ""
+    follows_review: bool = True
+
+    def apply(self, configuration: str) -> str:
+        if self.correct not in configuration:
+            raise lab.Failure(f"{self.name}: the configuration lacks {self.correct}")
+        return configuration.replace(self.correct, self.wrong)
+
+
+@dataclass(frozen=True)
+class Scenario:
+    name: str
+    configuration: str
+    command: list[str]
+    # The log message of a server that has started.
+    ready: str
+    # The arguments of `leasehold import` before the configuration file.
+    importer: list[str]
+    machine: Callable[[str], lab.Machine]
+    traffic: Callable[..., Traffic]
+    mistakes: list[Mistake]
+    # What review.txt asks the operator to add to network.toml.
+    manual_settings: str = ""
