@@ -207,9 +207,8 @@ impl<T: LedgerTable> Replay<T> {
 
     fn may_depend_on_relay_data(&self, place: &Place) -> bool {
         let globals = self.server.ledger.table.globals();
-        place.is_reserved
-            || !globals.vpns.is_empty()
-            || !globals.settings.classes.is_empty() && !place.is_unconfigured()
+        let has_rules = !globals.settings.classes.is_empty() || !globals.settings.keys.is_empty();
+        place.is_reserved || !globals.vpns.is_empty() || has_rules && !place.is_unconfigured()
     }
 }
 
