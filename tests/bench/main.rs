@@ -36,6 +36,7 @@ mod routes;
 mod scale;
 mod slow_disk;
 mod subnet_change;
+mod subscribers;
 mod turns;
 mod worst_day;
 
@@ -102,7 +103,7 @@ struct Options {
     #[arg(long, default_value_t = 5_000)]
     subnets: u32,
 
-    /// Part `relay-agents`: how many subscribers the table of leasehold-relay gets
+    /// Parts `relay-agents` and `subscribers`: the number of subscribers
     #[arg(long, default_value_t = 100_000)]
     subscribers: u32,
 

@@ -15,7 +15,7 @@ use crate::turns::{self, Compared};
 use crate::{
     Options, attacks, baseline, bindings, chart, console, coverage, history, idle, ipv6, kea_api,
     leasequery, new_member, overload, paced, relaying, report, restarts, routes, scale, slow_disk,
-    worst_day,
+    subscribers, worst_day,
 };
 
 /// The part `growth` loads this many times `--bindings`.
@@ -63,6 +63,8 @@ pub(crate) enum Part {
     Routes,
     /// One subnet of thousands is changed
     SubnetChange,
+    /// A dhcpd configuration with a subclass per cable modem is imported and served
+    Subscribers,
     /// The service that other clients get during an attack
     Attacks,
     /// Retransmissions during 20 rolling restarts without `drain`
@@ -92,7 +94,7 @@ impl Part {
             Part::Failover => &[PAIR, WITNESS, KEA_PAIR, ISC_PAIR],
             Part::Bindings => &[SINGLE, PAIR, KEA],
             Part::Leasequery => &[SINGLE, NULL_SERVER, ISC],
-            Part::Growth | Part::History | Part::LargeConfig => &[SINGLE],
+            Part::Growth | Part::History | Part::LargeConfig | Part::Subscribers => &[SINGLE],
             Part::Console => &[PAIR],
             Part::Join | Part::Idle => &[WITNESS],
             Part::SlowDisk | Part::Overload | Part::Routes | Part::Coverage => &[PAIR],
@@ -202,6 +204,10 @@ impl<'a> Bench<'a> {
             }
             Part::SubnetChange => {
                 out.extend(self.each(&cases, |_| crate::subnet_change::measure(subnets)));
+            }
+            Part::Subscribers => {
+                let serve = |case: &Case| subscribers::measure(lab, case, subscribers, rounds);
+                out.extend(self.each(&cases, serve));
             }
             Part::Overload => {
                 let offer = |case: &Case| overload::measure(lab, case, duration, rounds);

@@ -66,7 +66,7 @@ fn rounds(part: Part, options: &Options) -> String {
         | Part::Coverage
         | Part::Replay
         | Part::KeaApi => "one run".to_owned(),
-        Part::Failover | Part::Console | Part::Routes => rounds,
+        Part::Failover | Part::Console | Part::Routes | Part::Subscribers => rounds,
         Part::Idle => format!("{rounds} of {} s", (idle::STRETCH * options.duration).as_secs_f64()),
         _ => format!("{rounds}, {} s per load", options.duration.as_secs_f64()),
     }

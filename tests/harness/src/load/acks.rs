@@ -339,6 +339,7 @@ mod tests {
         clients_per_relay: None,
         one_mac: false,
         one_line: false,
+        lines: None,
         source_port: false,
     };
     const NOTHING: Style = Style { client_id: false, option_82: false, ..STYLE };

@@ -12,7 +12,7 @@ use super::acks::{AckEvent, AckKind, AckWriter};
 use super::exchange::{Exchange, ExchangeStep, Table};
 use super::leases::{AddressClients, Held, read_held};
 use super::options::{ExchangeKind, LoadOptions, RelayTargets, Retransmit, SECOND_NS};
-use super::packet::{Fields, Reply, Style, Template, Templates, kind};
+use super::packet::{Fields, Reply, Style, Template, Templates, boot_file_checksum, kind};
 use super::run_counters::RunCounters;
 use super::socket::{BATCH, BatchSocket, RECEIVE_BUF};
 use super::summary::Summary;
@@ -70,6 +70,7 @@ impl<'a> Engine<'a> {
             clients_per_relay: options.clients_per_relay,
             one_mac: options.one_mac,
             one_line: options.one_line,
+            lines: options.lines,
             source_port: options.giaddrs.is_some(),
         };
         let window = options.outstanding.unwrap_or(match options.rate {
@@ -417,6 +418,8 @@ impl<'a> Engine<'a> {
         if self.style.option_82 && !echoed {
             self.counters.summary.option_82_faults += 1;
         }
+        let checksum = &mut self.counters.summary.boot_file_checksum;
+        *checksum = checksum.wrapping_add(boot_file_checksum(client, reply.file));
         let seconds = (now / SECOND_NS) as u32;
         let expires = seconds.saturating_add(reply.lease_seconds);
         if self.address_clients.promise(address, client, seconds, expires) {

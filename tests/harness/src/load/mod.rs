@@ -42,7 +42,9 @@ pub use histogram::Histogram;
 pub use link::MacAddress;
 pub use null_server::{NullServerOptions, serve_null};
 pub use options::{ExchangeKind, LoadOptions, Mix, RelayTargets, Retransmit, parse_duration};
-pub use packet::{circuit_id_of, client_id_of, mac_of, relay_id_of, remote_id_of};
+pub use packet::{
+    boot_file_checksum, circuit_id_of, client_id_of, mac_of, relay_id_of, remote_id_of,
+};
 pub use summary::{Latency, Summary};
 pub use traffic::{KindSummary, SenderKind, TrafficOptions, TrafficSummary, measure_traffic};
 pub use v6::{LoadOptions6, WantedIas, overlaps_in, run6};

@@ -250,6 +250,12 @@ pub struct LoadOptions {
     /// All clients are behind one line: the same circuit-id and remote-id
     #[arg(long)]
     pub one_line: bool,
+
+    /// The clients share this many lines, numbered from 0. That many consecutive clients use each
+    /// line once, in scattered order
+    #[arg(long, value_name = "COUNT", conflicts_with = "one_line")]
+    pub lines: Option<NonZeroU32>,
+
     /// Save CPU time: begin 64 exchanges at once, and send them as one packet (UDP segmentation)
     #[arg(long, conflicts_with = "link")]
     pub joined: bool,
@@ -313,6 +319,7 @@ impl LoadOptions {
             clients_per_relay: None,
             one_mac: false,
             one_line: false,
+            lines: None,
             joined: false,
             acks: None,
             leases: None,

@@ -60,6 +60,13 @@ pub fn relay_id_of(number: u32) -> [u8; 4] {
     number.to_be_bytes()
 }
 
+/// Returns a client's term of [`super::Summary::boot_file_checksum`]. It is 0 without a file.
+pub fn boot_file_checksum(client: u32, file: &[u8]) -> u64 {
+    let add = |sum: u64, octet: &u8| (sum ^ u64::from(*octet)).wrapping_mul(STRIDE);
+    let name = file.iter().take_while(|octet| **octet != 0);
+    name.fold(0, add).wrapping_mul(2 * u64::from(client) + 1)
+}
+
 /// Returns the number of the simulated client with this hardware address, if there is one.
 pub(super) fn number_of(mac: [u8; 6]) -> Option<u32> {
     match mac {
@@ -78,6 +85,8 @@ pub(super) fn number_of_client_id(client_id: &[u8]) -> Option<u32> {
 
 /// The number from which the hardware address or the line is made if all clients share one.
 const SHARED: u32 = u32::MAX;
+/// A large prime. Consecutive lines would be unrealistically kind to a server's CPU caches.
+const STRIDE: u64 = 2_654_435_761;
 
 /// The fields and options that identify clients in this run.
 #[derive(Clone, Copy, Debug)]
@@ -90,6 +99,8 @@ pub(super) struct Style {
     pub(super) one_mac: bool,
     /// All clients have the same circuit-id and remote-id.
     pub(super) one_line: bool,
+    /// The number of lines that the clients share. By default, each client has its own.
+    pub(super) lines: Option<NonZeroU32>,
     /// Option 82 asks for replies to the source port (RFC 8357).
     pub(super) source_port: bool,
 }
@@ -102,8 +113,12 @@ impl Style {
 
     /// Returns the circuit-id and the remote-id of this client's line.
     pub(super) fn line(self, client: u32) -> ([u8; 4], [u8; 6]) {
-        let client = if self.one_line { SHARED } else { client };
-        (circuit_id_of(client), remote_id_of(client))
+        let line = match self.lines {
+            _ if self.one_line => SHARED,
+            Some(count) => (u64::from(client) * STRIDE % u64::from(count.get())) as u32,
+            None => client,
+        };
+        (circuit_id_of(line), remote_id_of(line))
     }
 
     /// Returns the relay-id in option 82 of this client, if it has one.
@@ -306,6 +321,8 @@ pub(super) struct Reply<'a> {
     /// The simulated client whose hardware address is in the reply, if there is one.
     pub(super) client: Option<u32>,
     pub(super) lease_seconds: u32,
+    /// The field `file`, with its padding.
+    pub(super) file: &'a [u8],
     /// The value of option 82, if the reply has it.
     pub(super) option_82: Option<&'a [u8]>,
 }
@@ -324,6 +341,7 @@ impl<'a> Reply<'a> {
             server: Ipv4Addr::UNSPECIFIED,
             client: packet[28..34].try_into().ok().and_then(number_of),
             lease_seconds: 0,
+            file: &packet[108..236],
             option_82: None,
         };
         let mut rest = &packet[OPTIONS_AT..];
@@ -391,6 +409,7 @@ mod tests {
         clients_per_relay: None,
         one_mac: false,
         one_line: false,
+        lines: None,
         source_port: false,
     };
     /// Client 0x0102_0304 is behind relay agent 0x0001_0203.
@@ -431,6 +450,25 @@ mod tests {
         ]
         .concat();
         assert!(packet.windows(options.len()).any(|part| part == options));
+    }
+
+    #[test]
+    fn consecutive_clients_use_each_shared_line_once() {
+        let style = Style { lines: NonZeroU32::new(1000), ..ALL };
+        let mut lines: Vec<_> = (3000..4000).map(|client| style.line(client).1).collect();
+        assert!(!lines.is_sorted());
+        lines.sort_unstable();
+        assert!(lines.into_iter().eq((0..1000).map(remote_id_of)));
+    }
+
+    #[test]
+    fn the_checksum_detects_exchanged_boot_files() {
+        let sum = |files: [&[u8]; 2]| {
+            boot_file_checksum(0, files[0]).wrapping_add(boot_file_checksum(1, files[1]))
+        };
+        assert_eq!(sum([b"a.cfg\0\0", b"b.cfg"]), sum([b"a.cfg", b"b.cfg"]));
+        assert_ne!(sum([b"b.cfg", b"a.cfg"]), sum([b"a.cfg", b"b.cfg"]));
+        assert_ne!(sum([b"", b"b.cfg"]), sum([b"a.cfg", b"b.cfg"]));
     }
 
     #[test]
@@ -485,6 +523,7 @@ mod tests {
             server: Ipv4Addr::UNSPECIFIED,
             client: None,
             lease_seconds: 0,
+            file: &[],
             option_82,
         };
         assert!(reply(Some(&sent)).echoes_relay_of(FIELDS.client, ALL));

@@ -69,6 +69,8 @@ pub struct Summary {
     /// The number of DHCPACKs and DHCPOFFERs in which option 82 was missing or changed, although
     /// the request had one.
     pub option_82_faults: u64,
+    /// The wrapping sum of [`super::boot_file_checksum`] over all completed DHCPv4 exchanges.
+    pub boot_file_checksum: u64,
     /// The number of replies that no exchange waited for. Most of them are answers of a second
     /// server.
     pub extra_replies: u64,

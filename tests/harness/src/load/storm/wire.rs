@@ -59,6 +59,7 @@ impl Wire4 {
             clients_per_relay: Some(region.per_agent()),
             one_mac: false,
             one_line: false,
+            lines: None,
             source_port: false,
         });
         Wire4 { region, templates }
