@@ -2,8 +2,8 @@
 
 use ops_api::waits::{RESUME_COMMAND, Wait, WaitKind};
 use replication_ledger::{
-    Globals, HostKey, LedgerView, MemberId, NamedKeyRef, Prefix6, ReservationKey, Role, Subnet,
-    VpnAddress, cluster_waits, ipv6_wait,
+    Globals, HostKey, LedgerView, Location, MemberId, NamedKey, NamedKeyRef, Prefix6,
+    ReservationKey, Role, Settings, Subnet, VpnAddress, cluster_waits, ipv6_wait,
 };
 use replication_member::{Mode, Repair, SilentReason};
 use replication_raft::ClusterStatus;
@@ -106,7 +106,8 @@ pub(crate) fn of_client6(
 ) -> Option<Wait> {
     let globals = view.globals();
     let of_lease = facts.subnet().and_then(|(vpn, prefix)| {
-        let keys = host_keys(facts, HostKey::Duid);
+        let named = named_keys(facts, &globals.settings, true);
+        let keys = host_keys(facts, HostKey::Duid, &named);
         let reservations =
             globals.settings.ipv6.subnet_of(vpn, prefix.address)?.reservations.iter();
         let of_file = reservations.filter(|it| is_among(&it.key, &keys)).flat_map(|it| it.leases());
@@ -128,21 +129,46 @@ fn explaining(
     OF_WAITS.contains(&reason).then(|| of_cluster(status, globals)).into_iter().flatten()
 }
 
+/// Returns the client's values of the named keys that follow from its line.
+fn named_keys<F: Family>(
+    facts: &ClientFacts<F>,
+    settings: &Settings,
+    is_ipv6: bool,
+) -> Vec<NamedKey> {
+    let sub_option = |code| {
+        let kind = match code {
+            Location::CIRCUIT_ID => IdentifierKind::CircuitId,
+            Location::REMOTE_ID => IdentifierKind::RemoteId,
+            Location::SUBSCRIBER_ID => IdentifierKind::SubscriberId,
+            _ => return None,
+        };
+        facts.identifier(kind).filter(|kept| kept.is_whole).map(|kept| kept.octets)
+    };
+    let keys = settings.keys.iter().filter(|key| key.family.has(is_ipv6));
+    keys.filter_map(|key| {
+        Some(NamedKey::defined(&key.name, key.value_of_line(sub_option)?[..].into()))
+    })
+    .collect()
+}
+
 /// Returns the keys of a client. `identifier` makes that of its client identifier or DUID.
 fn host_keys<'f, F: Family>(
     facts: &'f ClientFacts<F>,
     identifier: fn(&'f [u8]) -> HostKey<'f>,
-) -> [Option<HostKey<'f>>; 6] {
+    named: &'f [NamedKey],
+) -> Vec<Option<HostKey<'f>>> {
     let whole = |kind| facts.identifier(kind).filter(|it| it.is_whole).map(|it| it.octets);
-    [
-        whole(IdentifierKind::ClientId).map(identifier),
-        Some(HostKey::Hardware(&facts.hardware)),
+    let of_device =
+        [whole(IdentifierKind::ClientId).map(identifier), Some(HostKey::Hardware(&facts.hardware))];
+    let named = named.iter().map(|key| Some(HostKey::Named(key.borrowed())));
+    let of_line = [
         NamedKeyRef::switch_port(whole(IdentifierKind::RemoteId), whole(IdentifierKind::CircuitId))
             .map(HostKey::Named),
         whole(IdentifierKind::CircuitId).map(HostKey::CircuitId),
         whole(IdentifierKind::RemoteId).map(HostKey::RemoteId),
         whole(IdentifierKind::SubscriberId).map(HostKey::SubscriberId),
-    ]
+    ];
+    of_device.into_iter().chain(named).chain(of_line).collect()
 }
 
 fn is_among(key: &ReservationKey, keys: &[Option<HostKey<'_>>]) -> bool {
@@ -151,7 +177,8 @@ fn is_among(key: &ReservationKey, keys: &[Option<HostKey<'_>>]) -> bool {
 
 /// Returns the addresses that are reserved for a client on the link of this subnet.
 fn reserved(facts: &ClientFacts, subnet: &Subnet, view: &impl LedgerView) -> Vec<VpnAddress> {
-    let keys = host_keys(facts, HostKey::ClientIdentifier);
+    let named = named_keys(facts, &view.globals().settings, false);
+    let keys = host_keys(facts, HostKey::ClientIdentifier, &named);
     let is_on_link = |other: &&Subnet| {
         let shares = other.network.is_some() && other.network == subnet.network;
         other.vpn == subnet.vpn && (shares || other.prefix == subnet.prefix)

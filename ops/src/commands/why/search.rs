@@ -6,12 +6,13 @@ use crate::commands::lease::by_name;
 use crate::commands::lease::identifiers::Identifiers;
 use crate::commands::lease::leased::first_address;
 use crate::commands::pages::Page;
-use anyhow::{Result, ensure};
+use anyhow::{Result, bail, ensure};
 use clap::builder::NonEmptyStringValueParser;
 use clap::{ArgGroup, Args};
 use ops_api::why::WHY_PATH;
 use ops_api::why6::WHY6_PATH;
 use ops_config::value;
+use replication_ledger::NamedKey;
 use serde::de::IgnoredAny;
 use std::net::IpAddr;
 
@@ -68,6 +69,14 @@ impl ClientArguments {
             found.is_some() || !is_mistyped_address(text),
             "`{text}` is not a valid IP or MAC address, and no client has it as an identifier"
         );
+        // Servers do not record the values of keys, so finding nothing does not prove silence.
+        if let Some(key) = found.is_none().then(|| defined_key_of(api, text)).flatten() {
+            bail!(
+                "cannot tell which clients have the key {key} of reservation {text}; specify a client \
+                 with --mac, --remote-id or --circuit-id, or run `leasehold why` to list all \
+                 unserved clients"
+            );
+        }
         Ok(found.unwrap_or(first))
     }
 
@@ -135,14 +144,32 @@ fn named(api: &AdminClient, name: &str) -> Vec<Search> {
         // A search has one identifier. The address is exact, and the port may be that of any switch.
         if !host.key.is_empty() {
             searches.extend(addresses.into_iter().map(Search::Ip));
-            let ports = host.key.iter().filter_map(|key| Some(key.rsplit_once(',')?.1.to_owned()));
-            searches.extend(ports.map(Search::CircuitId));
+            searches.extend(host.key.iter().flat_map(|key| readings_of_key(key)));
         }
     }
     let leases = by_name::with_hostname(api, name, "").unwrap_or_default();
     searches.extend(leases.ipv4.into_iter().map(|lease| Search::Mac(lease.mac)));
     searches.extend(leases.ipv6.into_iter().map(|lease| Search::Duid(lease.assignment.duid)));
     searches
+}
+
+/// Returns the identifiers that the value of a named key may be as a whole.
+fn readings_of_key(key: &str) -> Vec<Search> {
+    match key.split_once('=') {
+        Some((NamedKey::SWITCH_PORT, pair)) => Vec::from_iter(
+            pair.rsplit_once(',').map(|(_, port)| Search::CircuitId(port.to_owned())),
+        ),
+        Some((_, value)) => [Search::RemoteId, Search::CircuitId, Search::SubscriberId]
+            .map(|by| by(value.to_owned()))
+            .into(),
+        None => Vec::new(),
+    }
+}
+
+/// Returns a `[[key]]` value of the reservation with this name.
+fn defined_key_of(api: &AdminClient, name: &str) -> Option<String> {
+    let is_built_in = |key: &str| key.split('=').next() == Some(NamedKey::SWITCH_PORT);
+    by_name::reservation(api, name)?.key.into_iter().find(|key| !is_built_in(key))
 }
 
 impl Search {

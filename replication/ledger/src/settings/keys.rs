@@ -44,7 +44,7 @@ impl KeyDefinition {
     }
 
     /// Returns the value for the line with these sub-options, if the key identifies a line.
-    pub(crate) fn value_of_line<'a>(
+    pub fn value_of_line<'a>(
         &self,
         sub_option: impl Fn(u8) -> Option<&'a [u8]>,
     ) -> Option<ValueBuffer> {
