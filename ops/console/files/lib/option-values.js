@@ -27,6 +27,13 @@ function jsonOrText(text) {
 }
 
 /**
+ * Reads a computed value as `optionText` shows it. Any other text is a constant.
+ * @param {string} text
+ */
+export const computedOrText = (text) =>
+  /^\{.*"compute"\s*:/.test(text) ? jsonOrText(text) : text;
+
+/**
  * Text that does not fit the option is passed on as it is, so that the member explains the error.
  * @param {string} text
  * @param {Api["OptionName"]} [definition]
@@ -35,7 +42,7 @@ function jsonOrText(text) {
 export function parseOption(text, definition, previous) {
   const isList = definition?.is_list ?? Array.isArray(previous);
   const isJson = /^[[{]/.test(text) && (isList || typeof previous !== "string");
-  if (isJson) return jsonOrText(text);
+  if (isJson || computedOrText(text) !== text) return jsonOrText(text);
 
   const itemType = definition?.item_type ?? typeof [previous].flat()[0];
   /** @param {string} item */

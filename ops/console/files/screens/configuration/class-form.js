@@ -13,7 +13,7 @@ import { card } from "../../components/layout.js";
 import { OPTION_FAMILIES, OptionEditor } from "../../components/option-editor.js";
 import { api } from "../../lib/api.js";
 import { h } from "../../lib/dom.js";
-import { optionText } from "../../lib/option-values.js";
+import { computedOrText, optionText } from "../../lib/option-values.js";
 import { settingsOf, withSetting } from "../../lib/settings.js";
 import { FAMILIES, LIMITS, OVERRIDES } from "./class-fields.js";
 import { EntryForm } from "./entry-form.js";
@@ -115,7 +115,7 @@ function readFields(data, initial) {
   for (const key of [...texts, ...numbers]) {
     const text = textOf(data, key);
     if (text === optionText(settings.get(key)).trim()) continue;
-    const value = numbers.includes(key) ? Number(text) : text;
+    const value = numbers.includes(key) ? Number(text) : computedOrText(text);
     entry = withSetting(entry, key, text ? value : undefined);
   }
   return entry;

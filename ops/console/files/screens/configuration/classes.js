@@ -20,6 +20,7 @@ function summaryOf(entry) {
     Object.values(LIMITS)
       .flat()
       .some(([key]) => entry[key] != null) && "limits",
+    entry.limit && `limit per ${entry.limit.per}`,
   ];
   return settings.filter(Boolean).join(", ");
 }

@@ -47,7 +47,7 @@ const ATTRIBUTES = {
   "remote-id": RELAY_OPTION,
   "subscriber-id": RELAY_OPTION,
   "relay-id": RELAY_OPTION,
-  key: { hint: "switch-port=REMOTE-ID,CIRCUIT-ID, one per line." },
+  key: { hint: "NAME=VALUE or switch-port=REMOTE-ID,CIRCUIT-ID, one per line." },
   subnet: SUBNET,
   subnet6: SUBNET,
   vpn: { placeholder: "Global" },
