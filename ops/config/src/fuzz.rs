@@ -1,7 +1,11 @@
-//! The fuzz target of this crate. It panics if a check fails, and returns true if the input is
+//! The fuzz targets of this crate. Each panics if a check fails, and returns true if the input is
 //! valid.
 
-use replication_ledger::{Condition, FAILS, HOLDS};
+use crate::expression::{Names, parse_value};
+use crate::network::definitions::Definitions;
+use replication_ledger::{
+    ClassFamily, Condition, FAILS, Field, FieldBuffer, Fields, HOLDS, Operation, Value,
+};
 use server_rules::holds;
 use server_wire::{Header, Message, MessageWriter, Op};
 
@@ -9,7 +13,7 @@ use server_wire::{Header, Message, MessageWriter, Op};
 pub type Target = (&'static str, fn(&[u8]) -> bool);
 
 /// The targets, by the name of their corpus in `tests/fuzz/corpus`.
-pub const TARGETS: &[Target] = &[("expression", expression)];
+pub const TARGETS: &[Target] = &[("expression", expression), ("value", value)];
 
 /// The octets before the options: the header and the cookie (RFC 2131 section 2).
 const OPTIONS_AT: usize = 240;
@@ -37,6 +41,34 @@ pub(crate) fn expression(octets: &[u8]) -> bool {
         assert_eq!(holds(&condition, &message), holds(&condition, &message));
     }
     true
+}
+
+/// Parses a value, up to the first octet that is zero, and evaluates it with the octets after that as
+/// every field. The parser must accept only values that the evaluator can finish.
+pub(crate) fn value(octets: &[u8]) -> bool {
+    let mut parts = octets.splitn(2, |octet| *octet == 0);
+    let Ok(text) = std::str::from_utf8(parts.next().unwrap_or_default()) else { return false };
+    let definitions = Definitions::default();
+    let names = Names::of_fields(&definitions, ClassFamily::All);
+    let Ok(value) = parse_value(text, names, true) else { return false };
+    let _ = value.evaluate(&EveryField(parts.next().unwrap_or_default()));
+    // Without any octets, no result is too long or ends within a number.
+    let emptied = value.operations.into_iter().map(|operation| match operation {
+        Operation::Constant(_) => Operation::Constant(Default::default()),
+        other => other,
+    });
+    let result = Value { operations: emptied.collect() }.evaluate(&EveryField(&[]));
+    assert!(result.is_some_and(|result| result.is_empty()), "{text}");
+    true
+}
+
+/// A message in which all fields have the same octets.
+struct EveryField<'a>(&'a [u8]);
+
+impl Fields for EveryField<'_> {
+    fn get<'s>(&'s self, _: Field, _: &'s mut FieldBuffer) -> Option<&'s [u8]> {
+        Some(self.0)
+    }
 }
 
 /// Parses an expression after two other classes.
