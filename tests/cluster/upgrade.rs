@@ -127,3 +127,33 @@ fn a_limit_for_hardware_addresses_stays_hard_through_an_upgrade() -> Result<()> 
     cluster.apply(NETWORK)?;
     boot(4).obtain(&relay).map(drop)
 }
+
+#[test]
+fn keys_and_computed_values_are_refused_until_the_upgrade_is_complete() -> Result<()> {
+    let mut cluster = Cluster::unformed(1, false)?;
+    runs(&mut cluster, 0, 8);
+    cluster.members[0].start()?;
+    cluster.form()?;
+    let class = |test: &str| format!("[[class]]\nname = 'a'\nmatch = '{test}'");
+    cluster.apply(&format!("{NETWORK}{}", class("chaddr[1..3] = 00:01")))?;
+    let forms = [
+        class("chaddr[-2..] = 00:01"),
+        class("chaddr = relay.remote-id"),
+        class("exists fqdn.hostname"),
+        "[[key]]\nname = 'k'\nvalue = 'hops'".to_owned(),
+        "[boot]\nfile = { compute = 'file' }".to_owned(),
+        "[options]\ntftp-server-name = { compute = 'sname' }".to_owned(),
+        "[options6]\nbootfile-url = { compute = 'relay.circuit-id' }".to_owned(),
+        "[clients.dns]\nname = { compute = 'relay.circuit-id' }".to_owned(),
+    ];
+    for form in &forms {
+        let error = format!("{:#}", cluster.apply(&format!("{NETWORK}{form}")).expect_err(form));
+        ensure!(error.contains("needs format 9"), "{error}");
+    }
+    cluster.members[0].stop()?;
+    runs(&mut cluster, 0, 9);
+    cluster.members[0].start()?;
+    cluster.wait_ready()?;
+    wait::until("version to rise", wait::TIMEOUT, || in_force(&cluster, 9).ok())?;
+    forms.iter().try_for_each(|form| cluster.apply(&format!("{NETWORK}{form}")))
+}

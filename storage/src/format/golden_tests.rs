@@ -270,6 +270,14 @@ fn samples(version: Version) -> Vec<(&'static str, Vec<u8>)> {
     }
     if version >= ledger::IdentifyBy4::SINCE {
         samples.extend(samples_with_ports(version));
+        let encode = |settings: &_| encode_settings(version, settings);
+        samples
+            .push(("key-settings", sample(settings_tests::with_values(), encode, decode_settings)));
+        let numbers = [ledger::ClassNumber::of("c"), ledger::ClassNumber::of_key("c", None, b"7")];
+        let lease =
+            ledger::Binding { classes: numbers.into_iter().collect(), ..contract::sample() };
+        let encode = |lease: &_| encode_binding(version, lease);
+        samples.push(("key-binding", sample(lease, encode, decode_binding)));
     }
     samples
 }

@@ -2,6 +2,7 @@
 //! client served.
 
 mod addresses;
+mod keys;
 mod machine;
 mod memory;
 mod ports;

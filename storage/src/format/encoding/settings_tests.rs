@@ -89,6 +89,7 @@ pub(crate) fn clients() -> Settings {
                 client_domain: false,
                 hyphenate: false,
                 generated_prefix: "g".into(),
+                computed: None,
                 ttl_permille: 1,
                 ttl_min_seconds: 2,
                 ttl_max_seconds: 3,
@@ -140,6 +141,66 @@ pub(crate) fn clients() -> Settings {
         dns,
         ..Settings::default()
     }
+}
+
+/// Returns settings with every operation, relation and shape, in every place that takes a value.
+pub(crate) fn with_values() -> Settings {
+    use replication_ledger::*;
+    let separator = || b":"[..].into();
+    let operations = vec![
+        Operation::Field(Field::FqdnHostName, Slice { start: -6, end: None }),
+        Operation::Field(Field::LeasedAddress, Slice { start: 0, end: Some(0) }),
+        Operation::First,
+        Operation::Constant(separator()),
+        Operation::Concatenate,
+        Operation::Slice(Slice { start: 1, end: Some(-1) }),
+        Operation::Hex { separator: separator() },
+        Operation::Digits { base: 10, width: 2, separator: separator() },
+        Operation::Lower,
+        Operation::Upper,
+    ];
+    let short = Value { operations: vec![Operation::Constant(separator())] };
+    let questions =
+        [Relation::Equals, Relation::StartsWith, Relation::EndsWith, Relation::Contains]
+            .map(|relation| Question::Compare(short.clone(), relation, short.clone()));
+    let questions = questions.into_iter().chain([Question::Computed(short.clone(), Test::Exists)]);
+    let steps = questions.map(|question| Step { question, yes: HOLDS, no: FAILS }).collect();
+    let shapes = [
+        Shape::Opaque,
+        Shape::Text,
+        Shape::HostName,
+        Shape::Boolean,
+        Shape::Fixed(4),
+        Shape::List(2),
+        Shape::Routes,
+    ];
+    let part = |shape| ComputedPart {
+        sub_option: Some(0),
+        enterprise: Some(9),
+        value: short.clone(),
+        shape,
+    };
+
+    let mut settings = clients();
+    settings.keys = vec![KeyDefinition {
+        name: "modem".into(),
+        value: Value { operations },
+        condition: Some(Condition { steps }),
+        family: ClassFamily::All,
+    }];
+    settings.classes[0].key_limit =
+        Some(KeyLimit { key: 0, addresses: Some(1), addresses6: Some(2), prefixes: Some(3) });
+    settings.options = vec![OptionValue {
+        computed: shapes.map(part).into(),
+        ..OptionValue::new(125, Vec::new())
+    }];
+    settings.ipv6.options = vec![OptionValue6 {
+        computed: [part(Shape::Text)].into(),
+        ..OptionValue6::new(17, Vec::new())
+    }];
+    settings.subnets[0].boot.computed = [(Boot::FILE, short.clone())].into();
+    settings.subnets[0].clients.names.computed = Some(short);
+    settings
 }
 
 #[test]
