@@ -40,8 +40,8 @@ pub struct HostEntry {
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
     #[serde(alias = "relay_id")]
     pub relay_id: Vec<String>,
-    /// The named keys that identify the host, each as `NAME=VALUE`. For a port of a switch, use
-    /// `switch-port=REMOTE-ID,CIRCUIT-ID`.
+    /// The named keys that identify the host, each as `NAME=VALUE`, where `NAME` is that of a
+    /// `[[key]]` in network.toml. For a port of a switch, use `switch-port=REMOTE-ID,CIRCUIT-ID`.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
     pub key: Vec<String>,
     /// If true, a new device on the host's port or subscriber line takes over its IPv4 lease.

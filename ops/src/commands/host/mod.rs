@@ -168,7 +168,8 @@ pub(crate) struct KeyArguments {
     /// The relay ID, as text or as hexadecimal with a 0x prefix
     #[arg(long, value_name = "ID")]
     relay_id: Vec<String>,
-    /// A named key. For a port of a switch, use switch-port=REMOTE-ID,CIRCUIT-ID
+    /// The value of a key that network.toml defines. For a port of a switch, use
+    /// switch-port=REMOTE-ID,CIRCUIT-ID
     #[arg(long, value_name = "NAME=VALUE")]
     key: Vec<String>,
     /// The DHCPv6 client's DUID, in hexadecimal
