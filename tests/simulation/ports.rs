@@ -66,7 +66,7 @@ impl Declaration {
             }
             for reservation in &mut subnet.reservations {
                 reservation.allows_transfer =
-                    self == Declaration::Reservations && reservation.key.names_line();
+                    self == Declaration::Reservations && reservation.key.names_line(&[]);
             }
         }
     }
