@@ -297,8 +297,8 @@ impl Importer<'_> {
     /// Returns for each subnet the clients that a statement refuses. A link with pools that differ
     /// is reported.
     fn refused(&mut self, resolver: &Resolver<'_>, value: fn(&Values) -> Option<bool>) -> Refused {
-        let verdicts = Verdicts::new(resolver, value);
-        let of = |subnet, pool| verdicts.for_lease(subnet, pool);
+        let mut verdicts = Verdicts::new(resolver, value);
+        let mut of = |subnet, pool| verdicts.for_lease(subnet, pool);
         let refused: Refused =
             self.subnet_blocks.iter().map(|(block, _)| of(*block, None)).collect();
         let mut of_networks = BTreeMap::new();

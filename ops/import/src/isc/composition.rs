@@ -37,6 +37,8 @@ pub(super) struct Composition {
     /// The options that request lists add for some clients, and those that they add for all.
     pub(super) forced: BTreeSet<u8>,
     pub(super) always_forced: BTreeSet<u8>,
+    /// The values of variables in options.
+    pub(super) startup: BTreeMap<String, Term>,
     /// True if a statement sets a whole block of option 125.
     pub(super) sets_enterprise_blocks: bool,
 }
@@ -113,9 +115,17 @@ impl Composition {
     ) -> Option<Cases<Option<OptionSetting>>> {
         let has_failed = Cell::new(false);
         let found = cases(&|oracle: &mut Oracle<'_>| {
-            let mut run = Run { steps, oracle, names, target, lookups: 0, has_failed: &has_failed };
+            let mut run = Run {
+                steps,
+                oracle,
+                names,
+                composition: self,
+                target,
+                lookups: 0,
+                has_failed: &has_failed,
+            };
             let data = match target {
-                Target::Option(code) => run.option(code, self.sets_enterprise_blocks)?,
+                Target::Option(code) => run.option(code)?,
                 Target::Boot(key) => {
                     let value = run.last(|values| values.parameters.boot.get(key))?;
                     run.resolve(&value).and_then(whole)?
@@ -138,6 +148,7 @@ struct Run<'s, 'o, 'a> {
     steps: &'s [Guarded<'s>],
     oracle: &'o mut Oracle<'a>,
     names: &'s OptionNames,
+    composition: &'s Composition,
     target: Target,
     /// The number of references that have been followed. They may form a cycle.
     lookups: usize,
@@ -174,6 +185,9 @@ impl<'s> Run<'s, '_, '_> {
         // dhcpd fills the boot fields before it links a dynamic lease to its host, and before it
         // applies `use-host-decl-names`.
         let is_early = matches!(self.target, Target::Boot(_));
+        if let Some(value) = self.composition.startup.get(name).filter(|_| !is_early) {
+            return Some(value.clone());
+        }
         let name = if is_early && name == HOST { FIXED_HOST } else { name };
         self.last(|values| values.variables.get(name).cloned()).or_else(|| {
             let is_declared =
@@ -182,7 +196,7 @@ impl<'s> Run<'s, '_, '_> {
         })
     }
 
-    fn option(&mut self, code: u8, needs_block: bool) -> Option<OptionData> {
+    fn option(&mut self, code: u8) -> Option<OptionData> {
         let names = self.names;
         let has_code = |space: &String| names.codes_of(space).any(|own| own == u32::from(code));
         if names.site_spaces.iter().any(has_code)
@@ -205,15 +219,15 @@ impl<'s> Run<'s, '_, '_> {
                 false => OptionData::Octets(encode(&values, widths)),
             });
         }
-        (code == ENTERPRISES).then(|| self.enterprises(needs_block))?
+        (code == ENTERPRISES).then(|| self.enterprises())?
     }
 
     /// Returns option 125. dhcpd sends it only if a statement sets one of its blocks directly.
-    fn enterprises(&mut self, needs_block: bool) -> Option<OptionData> {
+    fn enterprises(&mut self) -> Option<OptionData> {
         let names = self.names;
         let mut blocks =
             names.enterprise_space().map(|space| self.space(space)).unwrap_or_default();
-        if needs_block && blocks.is_empty() {
+        if self.composition.sets_enterprise_blocks && blocks.is_empty() {
             return None;
         }
         let mut filled = BTreeMap::new();

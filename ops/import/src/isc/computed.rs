@@ -12,11 +12,10 @@ use super::statement::Statement;
 use super::variables::references;
 use crate::boot::{FILE, NEXT_SERVER, SERVER_NAME};
 use crate::condition::{Condition, Kind};
-use crate::option_type::Atom;
 use crate::options::Sending;
 use crate::term::Term;
 use ops_config::limits::CONDITIONALS_MAX;
-use server_wire::OptionCode;
+use server_wire::{Format, OptionCode, v6};
 use std::collections::BTreeSet;
 
 pub(super) const REQUEST_LIST: u8 = 55;
@@ -49,8 +48,8 @@ fn has_raw_field(term: &Term) -> bool {
 
 impl Importer<'_> {
     /// Reads the expression after the `=` of an option or a parameter.
-    pub(super) fn computed(&self, tokens: &[Token<'_>]) -> Answer<Term> {
-        self.reader(tokens, Moment::Reply).data().map_err(|reason| {
+    pub(super) fn computed(&self, tokens: &[Token<'_>], moment: Moment) -> Answer<Term> {
+        self.reader(tokens, moment).data().map_err(|reason| {
             format!(
                 "{reason} Set the value with `compute`, or add a [[class]] for each possible value."
             )
@@ -64,7 +63,7 @@ impl Importer<'_> {
         value: &Term,
         is_text: bool,
     ) -> Answer<()> {
-        if value.constant().is_some() || !is_text && value.fixed_len().is_some() {
+        if value.constant().is_some() || !is_text && value.fixed_len() == Some(4) {
             return Ok(());
         }
         if is_text && has_binary_constant(value) {
@@ -87,12 +86,17 @@ impl Importer<'_> {
         if value.constant().is_some() || *value == Term::Absent {
             return Ok(());
         }
-        let name = match u16::try_from(known.code) {
-            Ok(code) if self.names.is_ipv6 => {
-                server_wire::v6::OptionCode(code).definition().map(|own| own.name)
-            }
-            _ => code.and_then(|code| OptionCode(code).name()),
-        };
+        // The name of a standard option, and whether it is text. `None` if it can have any value.
+        let (name, is_text) = match u16::try_from(known.code) {
+            Ok(code) if self.names.is_ipv6 => v6::OptionCode(code).definition().map(|own| {
+                let is_text = matches!(own.format, v6::Format::Text | v6::Format::Url);
+                (own.name, (own.format != v6::Format::Opaque).then_some(is_text))
+            }),
+            _ => code.and_then(|code| OptionCode(code).definition()).map(|own| {
+                (own.name, (own.format != Format::Opaque).then_some(own.format == Format::Text))
+            }),
+        }
+        .unzip();
         if let Some(name) = name {
             value.check_setting(if self.names.is_ipv6 { "options6" } else { "options" }, name)?;
         }
@@ -102,8 +106,8 @@ impl Importer<'_> {
                 None => self.composition.has_derived_sub_options = true,
             }
         }
-        if name.is_some() && known.value_type.atoms != [Atom::Octets] {
-            return self.check_format(statement, value, known.value_type.atoms == [Atom::Text]);
+        if let Some(is_text) = is_text.flatten() {
+            return self.check_format(statement, value, is_text);
         }
         // An option of the operator's own can be declared without a format, so any result is sent.
         self.unformatted.insert((known.space.clone(), known.code));
@@ -119,7 +123,7 @@ impl Importer<'_> {
         scope: &mut Values,
     ) -> Answer<()> {
         let value = match &statement.tokens[1..] {
-            [Token::Sign('='), value @ ..] => self.computed(value)?,
+            [Token::Sign('='), value @ ..] => self.computed(value, Moment::Parameter)?,
             _ if key == NEXT_SERVER => {
                 let name = statement.name(1).unwrap_or_default();
                 let unknown = || format!("Cannot resolve `{name}`. Specify an IP address instead.");

@@ -2,6 +2,7 @@
 
 use super::Importer;
 use super::classes::ClassDraft;
+use super::expression::Moment;
 use super::lexer::Token;
 use super::scope::{Guarded, Level, Step, Values};
 use super::statement::Statement;
@@ -71,7 +72,7 @@ impl Importer<'_> {
         level: Level,
     ) -> Result<(), String> {
         let value = match &statement.tokens[1..] {
-            [Token::Sign('='), value @ ..] => self.computed(value)?,
+            [Token::Sign('='), value @ ..] => self.computed(value, Moment::Parameter)?,
             _ => statement.name(1).ok_or("Expected a name.")?[..].into(),
         };
         self.remember_parameter("ddns-hostname", &value, scope);

@@ -8,7 +8,7 @@ use super::Importer;
 use super::computed::BOOT_FIELDS;
 use super::encapsulation::Location;
 use super::lexer::Token;
-use super::operand::{Answer, Operand, call, hardware, unsupported};
+use super::operand::{Answer, Operand, call, hardware, is_nonempty, unsupported};
 use super::options::{AGENT, DHCP, DHCP6, OptionNames};
 use super::pattern;
 use super::variables::{HOST, Variables, reference, references};
@@ -28,8 +28,10 @@ pub(super) enum Moment {
     Classification,
     /// In `if`, `switch` and `set`, while the statements run.
     Statement,
-    /// In options and parameters, after all statements have run.
-    Reply,
+    /// In a parameter such as `filename`, after all statements have run.
+    Parameter,
+    /// In an option, while it writes the reply.
+    Option,
 }
 
 /// The reader of one expression.
@@ -44,7 +46,7 @@ pub(super) struct ExpressionReader<'t> {
 }
 
 /// The result of a condition in dhcpd. An `and` whose first part is false has none, and neither has
-/// a pattern for a missing option.
+/// a pattern for a missing or empty value.
 #[derive(Clone)]
 struct Truth {
     holds: Condition,
@@ -171,7 +173,7 @@ impl ExpressionReader<'_> {
             let left = left.data()?;
             let (holds, caveat) = pattern::translate(&left, &right.data()?, relation == "~~")?;
             self.caveat = self.caveat.or(caveat);
-            return Ok(Expression::Condition(Truth { holds, has_result: left.exists() }));
+            return Ok(Expression::Condition(Truth { holds, has_result: is_nonempty(&left) }));
         }
         let is_equal = left.equals(right)?;
         let holds = if relation == "=" { is_equal } else { is_equal.not() };
@@ -229,10 +231,11 @@ impl ExpressionReader<'_> {
     }
 
     fn value(&mut self, word: &str) -> Answer<Operand> {
+        let is_late = matches!(self.moment, Moment::Parameter | Moment::Option);
         Ok(Operand::Data(match word {
             "option" => self.field()?,
-            "config-option" if self.moment == Moment::Reply => self.config_option()?,
-            HOST if self.moment == Moment::Reply => reference(HOST),
+            "config-option" if is_late => self.config_option()?,
+            HOST if is_late => reference(HOST),
             "hardware" => hardware(),
             "null" => Term::Absent,
             "leased-address" if !self.names.is_ipv6 => Term::Address,

@@ -4,7 +4,7 @@
 use super::Importer;
 use super::classes::{ClassDraft, Subclass};
 use super::hosts::{HostDraft, Origin};
-use super::operand::{among, mac_address};
+use super::operand::{among, is_nonempty, mac_address};
 use super::scope::{GLOBAL, Step};
 use crate::condition::Condition;
 use crate::hosts::{Host, HostKey, KeyKind};
@@ -231,26 +231,6 @@ impl ClassDraft {
             (false, _) => Condition::Nobody,
         }
     }
-}
-
-/// Returns the condition that a value exists and is not empty. Clients do not send empty fields.
-fn is_nonempty(value: &Term) -> Condition {
-    fn may_be_empty(value: &Term) -> bool {
-        match value {
-            Term::Constant(octets) => octets.is_empty(),
-            Term::Slice(inner, ..0, None) | Term::Slice(inner, 0, Some(1..)) => may_be_empty(inner),
-            Term::Slice(..) => value.fixed_len().is_none_or(|len| len == 0),
-            Term::Hex(inner, _) | Term::Digits(inner, _) | Term::Cased(inner, _) => {
-                may_be_empty(inner)
-            }
-            Term::Concat(parts) => parts.iter().all(may_be_empty),
-            Term::First(choices) => choices.iter().any(may_be_empty),
-            Term::Absent | Term::Field(_) | Term::Address => false,
-        }
-    }
-    let is_empty =
-        if may_be_empty(value) { value.among(vec![Vec::new()]) } else { Condition::NEVER };
-    value.exists().and(is_empty.not())
 }
 
 /// Returns settings that have a value wherever one of the steps has. DHCPv6 options and sub-options

@@ -250,6 +250,7 @@ impl<'s> Importer<'s> {
     fn finish(&mut self) -> Vec<Host> {
         self.define_spaces();
         self.finish_forced_options();
+        self.composition.startup = self.variables.at_startup(&self.blocks.0[scope::GLOBAL].steps);
         self.composition.finish(&self.names);
         self.report_minimums();
         self.finish_dns_names();

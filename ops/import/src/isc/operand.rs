@@ -151,6 +151,26 @@ pub(super) fn among(term: &Term, values: Vec<Vec<u8>>) -> Condition {
     chaddr().among(macs).or(others)
 }
 
+/// Returns the condition that a value exists and is not empty. Clients do not send empty fields.
+pub(super) fn is_nonempty(value: &Term) -> Condition {
+    fn may_be_empty(value: &Term) -> bool {
+        match value {
+            Term::Constant(octets) => octets.is_empty(),
+            Term::Slice(inner, ..0, None) | Term::Slice(inner, 0, Some(1..)) => may_be_empty(inner),
+            Term::Slice(..) => value.fixed_len().is_none_or(|len| len == 0),
+            Term::Hex(inner, _) | Term::Digits(inner, _) | Term::Cased(inner, _) => {
+                may_be_empty(inner)
+            }
+            Term::Concat(parts) => parts.iter().all(may_be_empty),
+            Term::First(choices) => choices.iter().any(may_be_empty),
+            Term::Absent | Term::Field(_) | Term::Address => false,
+        }
+    }
+    let is_empty =
+        if may_be_empty(value) { value.among(vec![Vec::new()]) } else { Condition::NEVER };
+    value.exists().and(is_empty.not())
+}
+
 /// Applies one of dhcpd's functions.
 pub(super) fn call(name: &str, arguments: Vec<Operand>) -> Answer<Operand> {
     let data = |argument: &Operand| argument.clone().data();
@@ -200,6 +220,12 @@ fn encode(number: &Operand, len: u8) -> Answer<Term> {
     let octets = match number {
         Operand::Number(inner, own) if inner.fixed_len() >= Some(usize::from(*own)) => {
             Term::concat([vec![0; 4].into(), number.clone().compared()?])
+        }
+        Operand::Number(..) => {
+            return Err(
+                "Leasehold expressions support `encode-int` only for constants and header fields."
+                    .to_owned(),
+            );
         }
         _ => number.number::<i64>()?.to_be_bytes().to_vec().into(),
     };

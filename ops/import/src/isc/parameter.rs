@@ -2,6 +2,7 @@
 
 use super::advice;
 use super::computed::{BOOT_FIELDS, REQUEST_LIST};
+use super::expression::Moment;
 use super::lexer::Token;
 use super::omapi;
 use super::options::{AGENT, DHCP, KnownOption, given};
@@ -44,7 +45,10 @@ impl Importer<'_> {
     /// Rewrites `NAME = FUNCTION(…)` in the usual syntax, if the result is a constant.
     fn with_constant<'t>(&self, statement: &Statement<'t>) -> Option<Statement<'t>> {
         let [_, Token::Sign('='), value @ ..] = &statement.tokens[..] else { return None };
-        let value = self.computed(value).ok().filter(|_| value.contains(&Token::Sign('(')))?;
+        let value = self
+            .computed(value, Moment::Parameter)
+            .ok()
+            .filter(|_| value.contains(&Token::Sign('(')))?;
         let tokens = omapi::parameter(&statement.word(0), value.constant()?)?;
         Some(Statement { tokens: tokens.into(), ..statement.clone() })
     }
@@ -312,7 +316,7 @@ impl Importer<'_> {
                 },
             );
         };
-        self.computed(value)
+        self.computed(value, Moment::Option)
     }
 
     /// Adds the newest definition to network.toml immediately, because expressions need its name.

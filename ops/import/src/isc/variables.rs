@@ -1,16 +1,19 @@
 //! Variables, `config-option` and `host-decl-name`.
 //!
-//! dhcpd evaluates conditions and `set` where they stand, but options and boot fields after all
-//! statements have run. A variable whose value is evident is inlined. Otherwise, an option keeps a
-//! *reference*, a field that [`super::composition`] replaces for each kind of client.
+//! dhcpd evaluates conditions and `set` where they stand, but options and parameters after all
+//! statements have run. Options and classes do not see the variables of a lease, only those that the
+//! global statements set when dhcpd started, without a message.
+//!
+//! A variable whose value is evident is inlined. Otherwise, a setting keeps a *reference*, a field
+//! that [`super::composition`] replaces for each kind of client.
 
 use super::Importer;
 use super::expression::Moment;
 use super::lexer::Token;
 use super::operand::{Answer, Operand, unsupported};
-use super::scope::Values;
+use super::scope::{Step, Values};
 use super::statement::Statement;
-use crate::condition::Kind;
+use crate::condition::{Condition, Kind};
 use crate::limits::VARIABLES_MAX;
 use crate::term::Term;
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,6 +33,8 @@ const UNUSED: &str = "No reply depends on this variable, so it was not imported.
 pub(super) struct Variables {
     /// The number of statements that assign each variable.
     assignments: BTreeMap<String, usize>,
+    /// The variables that a global statement assigns unconditionally.
+    global: BTreeSet<String>,
     /// The variables that matter for more than log messages.
     used: BTreeSet<String>,
     /// The arguments of `config-option`.
@@ -117,6 +122,8 @@ impl Variables {
             pending.extend(inputs.remove(&name).unwrap_or_default());
             all.used.insert(name);
         }
+        all.global =
+            statements.iter().filter_map(|statement| assigned(&statement.tokens)).collect();
         if !all.config_options.is_empty() {
             all.global_parameters = statements.iter().map(|statement| statement.word(0)).collect();
         }
@@ -126,16 +133,37 @@ impl Variables {
     /// Returns the value of a variable.
     pub(super) fn read(&self, name: &str, moment: Moment) -> Answer<Operand> {
         let Some(count) = self.assignments.get(name) else { return Err(unsupported(name)) };
-        let is_constant = |value: &Operand| matches!(value, Operand::Data(Term::Constant(_)));
+        let is_fixed = |value: &Operand| {
+            matches!(value, Operand::Data(Term::Constant(_)))
+                && *count == 1
+                && self.global.contains(name)
+        };
+        // An option that reads a parameter evaluates it with other variables.
+        let is_shared = self.config_options.iter().any(|name| name.starts_with("server."));
         match (self.evident.get(name), moment) {
             (Some(value), Moment::Statement) => Ok(value.clone()),
-            (Some(value), Moment::Reply) if *count == 1 => Ok(value.clone()),
-            (Some(value), Moment::Classification) if *count == 1 && is_constant(value) => {
-                Ok(value.clone())
-            }
-            (_, Moment::Reply) => Ok(Operand::Data(reference(name))),
+            (Some(value), _) if is_fixed(value) => Ok(value.clone()),
+            (Some(value), Moment::Parameter) if *count == 1 && !is_shared => Ok(value.clone()),
+            (_, Moment::Parameter | Moment::Option) => Ok(Operand::Data(reference(name))),
             _ => Err(format!("The value of `{name}` depends on which statements have run before.")),
         }
+    }
+
+    /// Returns the value that each variable has after the global steps have run without a message.
+    pub(super) fn at_startup(&self, steps: &[Step]) -> BTreeMap<String, Term> {
+        let mut values: BTreeMap<_, _> =
+            self.used.iter().map(|name| (name.clone(), Term::Absent)).collect();
+        let runs = |step: &&Step| {
+            step.condition.rewritten(&|_| Some(Condition::NEVER)) == Condition::ALWAYS
+        };
+        for (name, value) in steps.iter().filter(runs).flat_map(|step| &step.values.variables) {
+            if let Some(own) =
+                values.get_mut(name).filter(|_| !value.contains(&|term| *term == Term::Address))
+            {
+                *own = value.replacing(&|_| Some(Term::Absent));
+            }
+        }
+        values
     }
 
     /// Records that statements were skipped, which may have assigned variables.

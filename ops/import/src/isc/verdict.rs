@@ -4,6 +4,7 @@ use super::levels::Resolver;
 use super::scope::{BlockIndex, Guarded, Values};
 use crate::condition::Condition;
 use ops_config::limits::EXPRESSION_QUESTIONS_MAX;
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 /// Reads one kind of statement from a step.
@@ -32,6 +33,8 @@ pub(super) struct Verdicts<'r> {
     resolver: &'r Resolver<'r>,
     value: Setting,
     of_blocks: Vec<Rc<Condition>>,
+    /// The verdict after the classes, for each verdict before them that has occurred.
+    with_classes: BTreeMap<Rc<Condition>, Rc<Condition>>,
 }
 
 impl<'r> Verdicts<'r> {
@@ -41,13 +44,18 @@ impl<'r> Verdicts<'r> {
             let before = Rc::clone(block.outer.map_or(&never, |outer| &of_blocks[outer]));
             of_blocks.push(after(before, &resolver.blocks.steps(&[position]), value));
         }
-        Verdicts { resolver, value, of_blocks }
+        Verdicts { resolver, value, of_blocks, with_classes: BTreeMap::new() }
     }
 
     /// Returns the verdict for a lease of this subnet and pool, before the steps of its host.
-    pub(super) fn for_lease(&self, subnet: BlockIndex, pool: Option<BlockIndex>) -> Rc<Condition> {
+    pub(super) fn for_lease(
+        &mut self,
+        subnet: BlockIndex,
+        pool: Option<BlockIndex>,
+    ) -> Rc<Condition> {
         let of_pool = self.resolver.blocks.steps(pool.as_slice());
         let before = after(Rc::clone(&self.of_blocks[subnet]), &of_pool, self.value);
-        after(before, &self.resolver.of_classes, self.value)
+        let known = self.with_classes.entry(Rc::clone(&before));
+        Rc::clone(known.or_insert_with(|| after(before, &self.resolver.of_classes, self.value)))
     }
 }

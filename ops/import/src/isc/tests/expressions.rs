@@ -148,6 +148,10 @@ fn patterns_stop_at_a_nul_octet() {
         ),
         (r#"option agent.remote-id ~= "^ab\000cd""#, r#"relay.remote-id starts-with "ab""#),
         (r#"option host-name ~= "^ab$""#, r#"option.host-name = "ab""#),
+        (
+            r#"not (substring(option host-name, 5, 1) ~= "a")"#,
+            r#"exists option.host-name and option.host-name[5..6] != "" and not option.host-name[5..6] contains "a""#,
+        ),
         // Here the option is the pattern.
         (r#""ab" ~= option host-name"#, ""),
     ] {

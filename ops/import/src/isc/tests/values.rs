@@ -62,6 +62,7 @@ fn values_that_the_server_would_omit_are_reported() {
     ] {
         check(statement, &[REPORTED, "!compute ="]);
     }
+    check("option own code 150 = string; option own = hardware;", &["Leasehold omits"]);
     check("option own code 224 = string; option own = hardware;", &["format = \"hex\"", EXACT]);
 }
 
@@ -79,7 +80,7 @@ fn evident_variables_are_inlined() {
 }
 
 #[test]
-fn options_see_the_last_value_of_a_variable() {
+fn boot_fields_see_the_last_value_of_a_variable() {
     check(
         &format!(
             r#"set dir = "a"; filename = concat(dir, "/f");
@@ -94,6 +95,22 @@ fn options_see_the_last_value_of_a_variable() {
             "Everything",
         ],
     );
+}
+
+#[test]
+fn options_see_only_the_variables_of_the_startup() {
+    let option = r#"option root-path = pick(v, "none");"#;
+    for (statements, expected) in [
+        (r#"set v = "a";"#.to_owned(), "a"),
+        ("set v = option host-name;".to_owned(), "none"),
+        (r#"if exists user-class { set v = "a"; } else { set v = "b"; }"#.to_owned(), "b"),
+        (format!(r#"{SUBNET} {{ set v = "a"; }}"#), "none"),
+    ] {
+        check(
+            &format!("{statements} {option}"),
+            &[&format!("root-path = \"{expected}\""), "!when"],
+        );
+    }
 }
 
 #[test]
