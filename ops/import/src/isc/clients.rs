@@ -245,9 +245,13 @@ impl Importer<'_> {
             matches!(test, Condition::Member(name) if host.classes.contains(name))
                 .then_some(Condition::ALWAYS)
         };
+        let varying =
+            if subnet.is_none() { resolver.varying_within_links(&steps) } else { BTreeMap::new() };
         let all = |target| {
             let mut all = match subnet {
                 Some(subnet) => resolver.for_lease(target, subnet, None)?,
+                // A copy could have the value of another subnet.
+                None if varying.get(&target) == Some(&true) => Vec::new(),
                 None => resolver.of_any_lease.get(&target)?.clone()?,
             };
             all.iter_mut().for_each(|step| step.0 = step.0.rewritten(&is_member));
@@ -255,10 +259,13 @@ impl Importer<'_> {
             Some(all)
         };
         resolver.compose(&mut parameters, &steps, (&all, true), &mut self.report);
-        if subnet.is_none()
-            && steps.iter().any(|step| resolver.is_composed(&step.1.values))
-            && resolver.composes_within_links()
-        {
+        if varying.values().any(|only_forces| *only_forces) {
+            let advice = "This host adds an option to the parameter request list, but the option's \
+                value varies by pool or subnet, so the host receives it only on request. Set \
+                `send = \"always\"` where the option has its value.";
+            self.report.missing(&host.place, &shown, advice);
+        }
+        if varying.values().any(|only_forces| !only_forces) {
             let advice = "This host sets only a part of a value, such as a sub-option or a \
                 variable. The importer copied the rest into the host reservation, so it no longer \
                 varies by pool or subnet. Check the value in hosts.jsonl.";

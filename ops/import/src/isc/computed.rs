@@ -9,7 +9,7 @@ use super::operand::Answer;
 use super::options::{DHCP, KnownOption};
 use super::scope::{GLOBAL, Step, Values};
 use super::statement::Statement;
-use super::variables::references;
+use super::variables::{references, visit};
 use crate::boot::{FILE, NEXT_SERVER, SERVER_NAME};
 use crate::condition::{Condition, Kind};
 use crate::options::Sending;
@@ -29,6 +29,9 @@ const UNCHECKED: &str = "This value is computed from the client's message. dhcpd
     and a host or domain name must be valid in DNS. Use `hex(…)` for binary data.";
 const NOT_PRINTABLE: &str = "Computed text must be printable ASCII, but this value contains other \
     characters. Remove them, and set the value with `compute`.";
+const LEADING_ZERO: &str = "Because of a bug, dhcpd's `binary-to-ascii` writes a leading zero \
+    before some large 32-bit numbers: in base 10, from 1,410,065,408. Leasehold does not. Remove \
+    the zero from file names and constants that contain such a number.";
 const LIST_REPLACED: &str = "The options in this list are now always sent. Unlike dhcpd, Leasehold \
     also sends the other options that a client requests. To withhold one, set `send = \"never\"`.";
 const LISTS_ADD_UP: &str = "dhcpd used only the last parameter request list that applied to a \
@@ -47,6 +50,21 @@ fn has_raw_field(term: &Term) -> bool {
 }
 
 impl Importer<'_> {
+    /// Reports each `binary-to-ascii` for which dhcpd miscounts the digits of large numbers.
+    pub(super) fn report_leading_zeros(&mut self, statements: &[Statement<'_>]) {
+        let is_affected = |tokens: &[Token<'_>]| {
+            tokens[0].is_word("binary-to-ascii")
+                && tokens[4].is_word("32")
+                && !["2", "4", "8", "16"].iter().any(|base| tokens[2].is_word(base))
+        };
+        visit(statements, &mut |statement| {
+            if statement.tokens.windows(5).any(is_affected) && !self.variables.only_logs(statement)
+            {
+                self.report.changed(&statement.place, &statement.shown(), LEADING_ZERO);
+            }
+        });
+    }
+
     /// Reads the expression after the `=` of an option or a parameter.
     pub(super) fn computed(&self, tokens: &[Token<'_>], moment: Moment) -> Answer<Term> {
         self.reader(tokens, moment).data().map_err(|reason| {

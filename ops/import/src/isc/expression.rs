@@ -12,7 +12,7 @@ use super::operand::{Answer, Operand, call, hardware, is_nonempty, unsupported};
 use super::options::{AGENT, DHCP, DHCP6, OptionNames};
 use super::pattern;
 use super::variables::{HOST, Variables, reference, references};
-use crate::condition::{Condition, Kind};
+use crate::condition::{Condition, Field, Kind};
 use crate::limits::DEPTH_MAX;
 use crate::names::relay_field;
 use crate::options::{Definitions, written_by_server};
@@ -114,12 +114,22 @@ impl ExpressionReader<'_> {
 
     /// Parses a value that consists of octets.
     pub(super) fn data(self) -> Answer<Term> {
-        let is_ipv6 = self.names.is_ipv6;
+        let (is_ipv6, moment) = (self.names.is_ipv6, self.moment);
         let value = self.operand()?.data()?;
-        match references(&value).first() {
-            Some(name) if is_ipv6 => Err(format!("`{name}` cannot be imported here for DHCPv6.")),
-            _ => Ok(value),
+        if let Some(name) = references(&value).first().filter(|_| is_ipv6) {
+            return Err(format!("`{name}` cannot be imported here for DHCPv6."));
         }
+        // The client's DUID is copied into the reply.
+        let is_of_reply =
+            |field: &Field| field.name.starts_with("option6.") && field.name != "option6.client-id";
+        if moment == Moment::Option && !value.reads_only(&|field| !is_of_reply(field)) {
+            return Err(
+                "In the value of a DHCPv6 option, dhcpd's `option` reads the reply, not the \
+                client's message. Check what clients received."
+                    .to_owned(),
+            );
+        }
+        Ok(value)
     }
 
     fn expression(&mut self) -> Answer<Expression> {

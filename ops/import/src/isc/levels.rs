@@ -37,8 +37,8 @@ pub(super) struct Resolver<'i> {
     outside: BTreeMap<BlockIndex, Condition>,
     /// The blocks that have only a part of a link inside.
     within_link: BTreeSet<BlockIndex>,
-    /// The blocks that have a say in an option that is put together.
-    composing: Vec<BlockIndex>,
+    /// The composed settings in which a pool or a part of a link has a say.
+    partial_targets: Vec<Target>,
     ping_steps: StepIndex<'i>,
     pub(super) name_steps: StepIndex<'i>,
     /// The steps of all classes, in the order in which they run.
@@ -69,10 +69,11 @@ impl<'i> Resolver<'i> {
             |target| StepIndex::new(blocks, |values| composition.depends_on(target, values));
         let composed: BTreeMap<_, _> =
             composition.targets().into_iter().map(|target| (target, index(target))).collect();
+        let pools = (0..blocks.0.len()).filter(|at| blocks.0[*at].level == Level::Pool);
+        let partial: Vec<BlockIndex> = within_link.iter().copied().chain(pools).collect();
+        let partial_targets = composed.iter().filter(|(_, steps)| steps.count(&partial) > 0);
         Resolver {
-            composing: (0..blocks.0.len())
-                .filter(|at| composed.values().any(|steps| steps.count(&[*at]) > 0))
-                .collect(),
+            partial_targets: partial_targets.map(|(target, _)| *target).collect(),
             composition,
             of_any_lease: BTreeMap::new(),
             ping_steps: StepIndex::new(blocks, Values::sets_ping),
@@ -202,9 +203,22 @@ impl<'i> Resolver<'i> {
         (steps.len() <= EXPRESSION_QUESTIONS_MAX).then_some(steps)
     }
 
-    /// True if a pool or a part of a link has a say in an option that is put together.
-    pub(super) fn composes_within_links(&self) -> bool {
-        self.composing.iter().any(|at| self.is_partial(*at))
+    /// Returns the composed settings to which these steps contribute, and so does a pool or a part of
+    /// a link. Each comes with true if the steps only add it to the request list.
+    pub(super) fn varying_within_links(&self, steps: &[Guarded<'_>]) -> BTreeMap<Target, bool> {
+        let each = |target: &Target| {
+            let mut own = steps
+                .iter()
+                .map(|step| &step.1.values)
+                .filter(|values| self.composition.depends_on(*target, values))
+                .peekable();
+            own.peek()?;
+            let only_forces = |values: &Values| {
+                !self.composition.depends_on(*target, &Values { forced: None, ..values.clone() })
+            };
+            Some((*target, own.all(only_forces)))
+        };
+        self.partial_targets.iter().filter_map(each).collect()
     }
 
     /// True if these values have a say in an option that is put together.

@@ -98,6 +98,8 @@ pub(crate) fn import(
         let mut importer = Importer::new(sources, report);
         importer.names.is_ipv6 = true;
         importer.network.keys = network.keys.clone();
+        importer.ipv4_classes =
+            network.classes.len() + generated.first.len() + generated.last.len();
         importer.read(config)?;
         importer.block(&stored6, &Around::default());
         let mut network6 = importer.finish6(config);
@@ -155,6 +157,8 @@ struct Importer<'s> {
     members: Vec<HostDraft>,
     /// The number of classes that the settings of subclasses need.
     subclass_classes: usize,
+    /// The number of classes that the IPv4 configuration has, while that for IPv6 is read.
+    ipv4_classes: usize,
     /// The test for hosts with a fixed address, once a limit needs it.
     fixed_class: Option<Condition>,
     variables: Variables,
@@ -196,6 +200,7 @@ impl<'s> Importer<'s> {
             hosts: Vec::new(),
             members: Vec::new(),
             subclass_classes: 0,
+            ipv4_classes: 0,
             fixed_class: None,
             variables: Variables::default(),
             composition: Composition::default(),
@@ -219,6 +224,7 @@ impl<'s> Importer<'s> {
         self.names.encapsulation =
             Encapsulation::new(&statements, self.names.is_ipv6, &mut self.report);
         self.variables = Variables::new(&statements);
+        self.report_leading_zeros(&statements);
         self.block(&statements, &Around::default());
         Ok(())
     }

@@ -8,15 +8,23 @@ use super::members::summary;
 use super::scope::{GLOBAL, Step};
 use crate::condition::Condition;
 use crate::keys::KeyId;
+use crate::limits::{CASES_MAX, KEPT_CLASSES_MAX};
 use crate::network::Subnet;
 use crate::subscribers::differences::Moved;
 use crate::subscribers::{Candidate, PoolUse, Subscriber, Uses, fold};
+use ops_config::limits::{CLASS_QUESTIONS_MAX, CLASSES_MAX};
 use replication_ledger::Prefix6;
 use std::collections::{BTreeMap, BTreeSet};
+
+/// The room that is left for the classes of hosts, limits and `deny` statements.
+const SPARE_CLASSES: usize = 32;
 
 impl Importer<'_> {
     /// Replaces the classes that a key can tell apart. Returns the settings that have moved.
     pub(super) fn fold_classes(&mut self, drafts: &mut Vec<ClassDraft>) -> Vec<Moved> {
+        if self.has_room_for(drafts) {
+            return Vec::new();
+        }
         let subscribers = self.find_subscribers(drafts);
         let mut pools =
             self.take_own_pools(subscribers.iter().flat_map(|one| &one.pools).collect());
@@ -55,6 +63,36 @@ impl Importer<'_> {
         }
         drafts.extend(slots.into_iter().flatten());
         moved
+    }
+
+    /// True if the classes can stay. That is better, because hosts behave a little differently.
+    fn has_room_for(&self, drafts: &[ClassDraft]) -> bool {
+        let needed = |draft: &ClassDraft| {
+            let around = self.blocks.chain(draft.outer).into_iter().skip(1);
+            let around = around.filter(|_| self.subnet_blocks.len() > 1);
+            let inherited: usize = around.map(|at| self.blocks.0[at].steps.len()).sum();
+            let cases = inherited
+                + draft.steps.iter().filter(|step| step.condition != Condition::ALWAYS).count();
+            1 + cases
+                + usize::from(cases > 0 && !draft.steps.is_empty())
+                + draft.subclasses.len().min(KEPT_CLASSES_MAX)
+        };
+        let classes = self.ipv4_classes
+            + self.generated.last.len()
+            + drafts.iter().map(needed).sum::<usize>();
+        let questions = drafts.iter().flat_map(|draft| &draft.condition).map(|test| test.size().1);
+        let targets = self.composition.targets();
+        let is_composed = |step: &Step| {
+            targets.iter().any(|target| self.composition.depends_on(*target, &step.values))
+        };
+        let denies = |step: &Step| step.values.sets_access();
+        let count = |test: &dyn Fn(&Step) -> bool| {
+            drafts.iter().filter(|draft| draft.steps.iter().any(test)).count()
+        };
+        classes + SPARE_CLASSES <= CLASSES_MAX
+            && questions.sum::<usize>() <= CLASS_QUESTIONS_MAX / 2
+            && count(&is_composed) < CASES_MAX
+            && count(&denies) < KEPT_CLASSES_MAX
     }
 
     fn find_subscribers(&mut self, drafts: &[ClassDraft]) -> Vec<Subscriber> {

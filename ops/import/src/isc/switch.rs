@@ -8,6 +8,7 @@ use super::scope::{Level, Step};
 use super::statement::Statement;
 use crate::condition::Condition;
 use crate::limits::SWITCH_LABELS_MAX;
+use crate::report::FileLine;
 use std::collections::BTreeSet;
 
 /// The value of a `case`, or nothing for `default`.
@@ -34,7 +35,10 @@ fn without_labels<'t>(statement: &Statement<'t>) -> Statement<'t> {
     let mut lexer = Lexer::new(statement.source.as_bytes());
     (0..len).for_each(|_| drop(lexer.next()));
     let source = statement.source.get(lexer.at..).unwrap_or_default().trim_start().to_owned();
+    lexer.next();
+    let line = statement.place.line.saturating_add(lexer.line - 1);
     Statement {
+        place: FileLine { line, ..statement.place.clone() },
         tokens: statement.tokens[len..].to_vec(),
         source: source.into(),
         ..statement.clone()

@@ -63,7 +63,10 @@ pub(super) fn substitute(term: &Term, value: &dyn Fn(&str) -> Option<Term>) -> T
     })
 }
 
-fn visit<'s, 't>(statements: &'s [Statement<'t>], each: &mut impl FnMut(&'s Statement<'t>)) {
+pub(super) fn visit<'s, 't>(
+    statements: &'s [Statement<'t>],
+    each: &mut impl FnMut(&'s Statement<'t>),
+) {
     for statement in statements {
         each(statement);
         visit(statement.block.as_deref().unwrap_or_default(), each);

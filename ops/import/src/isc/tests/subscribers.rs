@@ -20,7 +20,7 @@ fn subnet(body: &str) -> String {
 }
 
 fn own_pools(class_body: &str, pool_body: &str) -> String {
-    repeat(100, |n| {
+    repeat(250, |n| {
         format!(
             "class \"c{n}\" {{ match if substring(option agent.circuit-id, 2, 3) = \"{n:03}\"; {class_body} }}
              pool {{ range 10.0.1.{n}; allow members of \"c{n}\"; {pool_body} }}"
@@ -82,7 +82,7 @@ fn members_of_subclasses_stay_unknown() {
 
 #[test]
 fn class_with_a_pool_of_one_address_becomes_a_host() {
-    let denied = repeat(100, |n| format!("deny members of \"c{n}\";"));
+    let denied = repeat(250, |n| format!("deny members of \"c{n}\";"));
     check(
         &subnet(&format!(
             "{} pool {{ range 10.0.2.1 10.0.2.9; {denied} }}",
@@ -107,10 +107,10 @@ fn settings_of_such_a_pool_stay_on_its_link() {
 
 #[test]
 fn dhcpv6_classes_with_their_own_prefixes_become_hosts() {
-    let classes = repeat(100, |n| {
+    let classes = repeat(250, |n| {
         format!("class \"c{n}\" {{ match if v6relay(1, option dhcp6.interface-id) = \"p{n}\"; }}")
     });
-    let pools = repeat(100, |n| {
+    let pools = repeat(250, |n| {
         format!("pool6 {{ prefix6 fd01:{n}:: fd01:{n}:: /48; allow members of \"c{n}\"; }}")
     });
     check_pieces(
@@ -123,4 +123,11 @@ fn dhcpv6_classes_with_their_own_prefixes_become_hosts() {
             "!left out",
         ],
     );
+}
+
+#[test]
+fn classes_stay_while_there_is_room() {
+    let classes =
+        repeat(200, |n| format!("class \"c{n}\" {{ match if option user-class = \"{n}\"; }}"));
+    check(&classes, &["name = \"c199\"", "![[key]]"]);
 }

@@ -158,6 +158,10 @@ fn switch_falls_through_until_break() {
             "Everything",
         ],
     );
+    check(
+        "switch (option host-name) { case \"a\":\n\nmin-secs 3; }",
+        &["dhcpd.conf:3: min-secs 3"],
+    );
     let numeric = r#"switch (extract-int(option host-name, 8)) { case 97: filename "a"; }"#;
     check(numeric, &["option.host-name starts-with \"a\""]);
     check(r#"switch (lease-time) { case 1: filename "a"; }"#, &[REPORTED]);
@@ -182,6 +186,24 @@ fn request_list_forces_options() {
         &[always, "also sends the other"],
     );
     check(&format!("{list} {SUBNET} {{ {} }}", list.replace("1a", "2a")), &["only the last"]);
+}
+
+#[test]
+fn forced_option_of_a_host_is_not_copied_from_another_subnet() {
+    check(
+        &format!(
+            r#"shared-network n {{ {SUBNET} {{ }} subnet 11.0.0.0 netmask 255.0.0.0 {{ option domain-name "b"; }} }}
+               host h {{ {MAC} option dhcp-parameter-request-list = concat(option dhcp-parameter-request-list, 0f); }}"#
+        ),
+        &["!\"domain-name\"", "only on request"],
+    );
+}
+
+#[test]
+fn quirks_of_dhcpd_are_reported() {
+    check(r#"filename = binary-to-ascii(10, 32, "", suffix(hardware, 4));"#, &["leading zero"]);
+    let reply = "option dhcp6.bootfile-url = option dhcp6.user-class;";
+    check_pieces(dhcpd(None, reply, ["", ""]), &["reads the reply", "!compute ="]);
 }
 
 #[test]
