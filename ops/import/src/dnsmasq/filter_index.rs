@@ -49,7 +49,7 @@ mod tests {
 
     #[test]
     fn the_lines_of_other_ranges_are_not_selected() {
-        let filters = ["lan a", "lan b", "!b", "b*", "class", ""];
+        let filters = ["lan a", "lan b", "!b", "#a", "class", ""];
         let filters = filters.map(|it| Filter(it.split_whitespace().map(Into::into).collect()));
         let index = FilterIndex::new(filters.iter(), |tag| tag != "class");
         assert_eq!(index.select(["lan", "a"].into_iter()), [0, 2, 3, 4, 5].into());

@@ -212,7 +212,7 @@ impl Importer<'_> {
 
     fn is_tag(&self, tag: &str) -> bool {
         let is_interface = self.addresses.iter().any(|own| own.interface.as_deref() == Some(tag));
-        is_interface || self.tags.has(tag)
+        is_interface || tag.ends_with('*') || self.tags.has(tag)
     }
 
     pub(super) fn setting<'t>(

@@ -12,6 +12,9 @@ use crate::report::{FileLine, ImportReport};
 use ops_config::limits::EXPRESSION_QUESTIONS_MAX;
 use std::collections::{BTreeMap, BTreeSet};
 
+/// Replaces the `*` at the end of a tag in `tag-if`. In all other lines, that is an ordinary character.
+const WILDCARD: char = '\n';
+
 /// The tags that a client must have, and after `!` those that it must not have.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Filter(pub(super) Vec<String>);
@@ -39,12 +42,12 @@ impl Filter {
 
     /// Returns the tags without which no client passes.
     pub(super) fn required(&self) -> impl Iterator<Item = &str> {
-        self.0.iter().map(String::as_str).filter(|tag| split(tag).1 && !tag.ends_with('*'))
+        self.0.iter().map(String::as_str).filter(|tag| split(tag).1 && !tag.ends_with(WILDCARD))
     }
 
     /// Returns it as it is written in a line.
     pub(super) fn shown(&self) -> String {
-        format!("tag:{}", self.0.join(",tag:"))
+        format!("tag:{}", self.0.join(",tag:")).replace(WILDCARD, "*")
     }
 
     /// Reads a line that has only tags.
@@ -58,12 +61,12 @@ fn split(tag: &str) -> (&str, bool) {
     tag.strip_prefix(['!', '#']).map_or((tag, true), |name| (name, false))
 }
 
-/// Returns the names that a tag of a filter stands for. It may end with `*`.
+/// Returns the names that a tag of a filter stands for. It may end with a wildcard.
 pub(super) fn matching<'n>(
     names: &'n BTreeSet<String>,
     tag: &str,
 ) -> impl Iterator<Item = &'n String> {
-    let start = tag.trim_end_matches('*');
+    let start = tag.trim_end_matches(WILDCARD);
     let from_start = names.range(start.to_owned()..);
     from_start.take_while(move |name| *name == tag || start != tag && name.starts_with(start))
 }
@@ -170,7 +173,10 @@ impl Tags {
             return Err(format!("expected `set:` or `tag:` before `{text}`"));
         }
         let set = line.texts().filter_map(|text| text.strip_prefix("set:")).map(str::to_owned);
-        let filter = Filter(line.texts().filter_map(wanted).map(str::to_owned).collect());
+        let marked = |tag: &str| {
+            tag.strip_suffix('*').map_or(tag.to_owned(), |start| format!("{start}{WILDCARD}"))
+        };
+        let filter = Filter(line.texts().filter_map(wanted).map(marked).collect());
         self.rules.push((line.place.clone(), set.collect(), filter));
         Ok(())
     }
@@ -280,13 +286,18 @@ impl Tags {
                         "Leasehold has no equivalent for the `known-othernet` tag. Add a \
                          [[class]] that matches the affected clients."
                     }
+                    _ if name.ends_with('*') => {
+                        "dnsmasq expands `*` only in `tag-if`, so no client had this tag, and none \
+                         has it now. To match several tags, combine them with `tag-if` and import \
+                         again."
+                    }
                     _ => {
                         "This tag is never set in the configuration, so it matches no clients. \
                          If the tag is an interface name, import again with `--address \
                          INTERFACE=ADDRESS/LENGTH`."
                     }
                 };
-                report.missing(place, &format!("tag:{name}"), advice);
+                report.missing(place, &Filter(vec![name.to_owned()]).shown(), advice);
             }
         }
     }
@@ -309,7 +320,7 @@ impl TagView<'_> {
         }
         Condition::all(filter.0.iter().map(|tag| {
             let (name, is_wanted) = split(tag);
-            let clients = match name.strip_suffix('*') {
+            let clients = match name.strip_suffix(WILDCARD) {
                 Some(start) => {
                     let names = self.names().filter(|name| name.starts_with(start));
                     Condition::any(names.map(|name| self.of_tag(name)))

@@ -267,6 +267,22 @@ fn options_that_a_host_without_an_address_loses_are_reported_as_missing() {
 }
 
 #[test]
+fn only_tag_if_expands_wildcards() {
+    let text = format!(
+        "{RANGE}\ndhcp-circuitid=set:c1,a\ndhcp-option=tag:c*,26,1401\ndhcp-option=tag:!c*,23,7\n\
+         tag-if=set:any,tag:c*\ndhcp-option=tag:any,35,9\ndhcp-range=tag:c*,10.0.10.8,10.0.10.9"
+    );
+    let pieces = [
+        "!1401",
+        "[options]\ndefault-ip-ttl = 7",
+        "match = 'member \"c1\"'",
+        "classes = [\"pool-7\"]",
+        "expands `*` only",
+    ];
+    check([("dnsmasq.conf", &text)], &pieces);
+}
+
+#[test]
 fn the_last_domain_for_an_address_counts() {
     let ranges =
         [1, 2, 3].map(|n| format!("dhcp-range=10.0.{n}.0,static,255.255.255.0\n")).concat();

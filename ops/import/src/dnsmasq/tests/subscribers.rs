@@ -85,9 +85,9 @@ fn pools_of_subscribers_share_classes_across_links() {
 #[test]
 fn excluded_and_ignored_subscribers_get_a_class() {
     let lines = each(20, "dhcp-circuitid=set:c#,flat#");
-    let others = "dhcp-range=tag:!c*,10.0.9.1,10.0.9.9,255.255.0.0\ndhcp-ignore=tag:c3\ndhcp-ignore=tag:c4\n";
+    let others = "dhcp-range=tag:!any,10.0.9.1,10.0.9.9,255.255.0.0\ndhcp-ignore=tag:c3\ndhcp-ignore=tag:c4\n";
     check_lines(
-        &[others, &lines],
+        &[others, "tag-if=set:any,tag:c*\n", &lines],
         &[
             r#"["circuit=flat2"],"classes":["subscribers-3"]"#,
             r#"["circuit=flat4"],"classes":["subscribers-3","subscribers-4"]"#,
@@ -127,8 +127,8 @@ fn differences_are_reported() {
         ("dhcp-range=tag:c1,10.0.1.2,10.0.1.2,255.255.0.0,5h", Some(Changed)),
         ("dhcp-host=2:0:0:0:0:1,10.0.0.9", Some(Changed)),
         ("dhcp-option=tag:c1,tag:!m1,26,1400", Some(Missing)),
-        ("dhcp-option=tag:c*,tag:m*,26,1400", Some(Missing)),
-        ("dhcp-option=tag:c*,tag:!c1,26,1400", None),
+        ("tag-if=set:both,tag:c*,tag:m*", Some(Missing)),
+        ("tag-if=set:others,tag:c*,tag:!c1", None),
     ] {
         let text = format!("{line}\n{COMMON}{SHARED}{own}{subscribers}");
         let import = import(Texts::new([("dnsmasq.conf", &text[..])]), &[], &[]).expect(line);
