@@ -214,6 +214,11 @@ impl<'s> Importer<'s> {
             let advice = "dnsmasq sent this option with an empty value. If clients depend on \
                 receiving it, give it a value in network.toml.";
             self.report.changed(&line.place, &line.shown(), advice);
+        } else if code == 12 {
+            let advice = "dnsmasq sent this host name even to a client whose `dhcp-host` has a \
+                name. That name now takes precedence. To keep the option, remove the host's \
+                `hostname` in hosts.jsonl.";
+            self.report.changed(&line.place, &line.shown(), advice);
         } else if option.is_of_vendor() {
             let advice = "dnsmasq echoed the client's option 60 when it sent these vendor \
                 options. If a client relies on this behavior, set `vendor-class-identifier` \

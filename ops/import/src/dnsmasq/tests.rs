@@ -155,6 +155,7 @@ fn a_line_is_not_needed_only_if_its_value_is_harmless() {
         ("no-dhcp-interface=lan", Changed),
         ("dhcp-leasefile=/srv/leases", Changed),
         ("dhcp-option=252", Changed),
+        ("dhcp-option=12,desk", Changed),
         ("dhcp-option=encap:175,1,1b\ndhcp-option=175,01:02", Changed),
         ("dhcp-range=tag:typo,10.0.10.10,10.0.10.19", Changed),
         ("dhcp-host=00:16:3e:00:00:01,id:*", Changed),

@@ -25,6 +25,9 @@ pub(super) const NEVER_SEND: &str = "In Kea, `never-send` suppressed this option
     was set elsewhere in the configuration. To keep that behavior, add `send = \"never\"` \
     everywhere the option is set for these clients.";
 
+const HOST_NAME: &str = "Kea sent this host name only on request, and only if the client had neither \
+    sent a name nor had a reserved one. It is now sent to these clients too, unless a reserved \
+    `hostname` takes precedence over it. To restrict it, move it into a `when` section.";
 const COMPETING_TAGS: &str = "This option has values for several `client-classes` lists. Kea does \
     not define which one applies to a client that matches more than one. If there are such \
     clients, move the preferred `when` section to the top.";
@@ -169,6 +172,9 @@ impl Importer<'_> {
         let code = self.option_code(object, space)?;
         if let Some(advice) = self.family.reserved(code).filter(|_| is_top_level) {
             return Err(advice.to_owned());
+        }
+        if (space, code) == ("dhcp4", 12) {
+            self.report.changed(object.place, &shown(object), HOST_NAME);
         }
         let data = object.text("data").unwrap_or_default();
         let is_csv = object.parse("csv-format") != Some(false);

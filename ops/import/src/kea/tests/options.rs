@@ -131,3 +131,9 @@ fn ipv6_subnets_override_classes_and_inherit_always_send() {
         &["[[when6]]\nmatch = 'member \"a\"'", r#"send = "always", value = "link""#],
     );
 }
+
+#[test]
+fn a_host_name_option_is_reported_as_a_difference() {
+    let config = r#"{"Dhcp4": {"option-data": [{"name": "host-name", "data": "desk"}]}}"#;
+    check(config, &["host-name = \"desk\"", "only on request", "!NOT CARRIED OVER"]);
+}
