@@ -88,17 +88,18 @@ struct Holders {
 }
 
 impl Subscribers {
-    /// Removes the classes of the subscribers' tags from `tags`. `of_hosts` are the tags that
+    /// Removes the classes of the subscribers' tags from `tags`, if they exceed `classes_max`.
+    /// `of_hosts` are the tags that
     /// `dhcp-host` sets, and `filters` are those of all lines except `tag-if`.
     pub(super) fn extract<'f>(
         tags: &mut Tags,
-        of_hosts: &BTreeSet<&String>,
+        (of_hosts, classes_max): (&BTreeSet<&String>, usize),
         filters: impl Iterator<Item = (&'f FileLine, &'f Filter)>,
         report: &mut ImportReport,
     ) -> Subscribers {
         let mut exact = tags.take_identifiers();
         exact.retain(|tag, _| !of_hosts.contains(tag));
-        let mut own_tags = without_class(&exact);
+        let mut own_tags = without_class(&exact, classes_max);
         if own_tags.is_empty() {
             return Subscribers::default();
         }
@@ -178,7 +179,7 @@ pub(super) type IdentifierLines = BTreeMap<String, Vec<(FileLine, Identifier, Ve
 pub(super) type JoinedTags = BTreeMap<Vec<String>, Vec<String>>;
 
 /// Returns the tags that are too many, or too large, to become classes with an expression.
-fn without_class(exact: &IdentifierLines) -> BTreeSet<String> {
+fn without_class(exact: &IdentifierLines, classes_max: usize) -> BTreeSet<String> {
     let mut by_kind: BTreeMap<Identifier, BTreeSet<&String>> = BTreeMap::new();
     for (tag, lines) in exact {
         lines.iter().for_each(|(_, kind, _)| _ = by_kind.entry(*kind).or_default().insert(tag));
@@ -187,7 +188,7 @@ fn without_class(exact: &IdentifierLines) -> BTreeSet<String> {
     by_kind.sort_by_key(BTreeSet::len);
     let large = exact.iter().filter(|(_, lines)| lines.len() > CLASS_ADDRESSES_MAX);
     let mut chosen = BTreeSet::from_iter(large.map(|(tag, _)| tag.clone()));
-    while exact.len() - chosen.len() > HOST_TAG_CLASSES_MAX {
+    while exact.len() - chosen.len() > classes_max {
         chosen.extend(by_kind.pop().into_iter().flatten().cloned());
     }
     chosen

@@ -27,6 +27,7 @@ pub use ranges::ServerAddress;
 
 use crate::generated_classes::GeneratedClasses;
 use crate::leases::Leases;
+use crate::limits::{HIDDEN_TAG_CLASSES_MAX, HOST_TAG_CLASSES_MAX};
 use crate::network::{Class, Network};
 use crate::options::written_by_server;
 use crate::prefix::Prefix;
@@ -295,11 +296,12 @@ impl<'s> Importer<'s> {
         let (mut hosts, reservations) = self.hosts(!subscribers.all.is_empty());
         let mut private = self.private_tags(&hosts, &subscribers.dependent);
         subscribers.add_tags_to(&mut hosts);
+        let has_host_settings = !private.is_empty();
         private.extend(subscribers.own_tags.iter().cloned());
         self.tags.finish(&private);
         self.options.finish(&self.tags);
         self.report_differences(config);
-        let access = self.grant_access(&subscribers);
+        let access = self.grant_access(&subscribers, !hosts.is_empty());
         self.ignore();
         let (mut ranges, mut subnets) = (std::mem::take(&mut self.ranges), Subnets::new());
         add_stand_ins(&mut ranges);
@@ -310,6 +312,7 @@ impl<'s> Importer<'s> {
             (&subscribers, access),
             (&ranges, &subnets),
             &mut comparison,
+            has_host_settings,
         ));
         leases.add_lines(std::mem::take(&mut self.reserved_lines));
         self.report_unplaced(comparison, &subnets);
@@ -327,10 +330,13 @@ impl<'s> Importer<'s> {
     /// Finds the subscribers, and reserves the names of the remaining tags.
     fn subscribers(&mut self) -> Subscribers {
         let of_hosts = BTreeSet::from_iter(self.host_lines.iter().flat_map(HostLine::tags));
+        let classes_max =
+            if self.host_lines.is_empty() { HOST_TAG_CLASSES_MAX } else { HIDDEN_TAG_CLASSES_MAX };
         let ranges = self.ranges.iter().map(|range| (&range.place, &range.filter));
         let ignored = self.ignored.iter().map(|(place, filter)| (place, filter));
         let lines = self.options.filters().chain(ranges).chain(ignored);
-        let subscribers = Subscribers::extract(&mut self.tags, &of_hosts, lines, &mut self.report);
+        let subscribers =
+            Subscribers::extract(&mut self.tags, (&of_hosts, classes_max), lines, &mut self.report);
         self.tags.classes().for_each(|class| self.generated.reserve_name(&class.name));
         of_hosts.into_iter().for_each(|tag| self.generated.reserve_name(tag));
         subscribers

@@ -81,7 +81,11 @@ impl Audience {
 
 impl Importer<'_> {
     /// Restricts the ranges, converts the `dhcp-ignore` lines, and returns each subscriber's access.
-    pub(super) fn grant_access(&mut self, subscribers: &Subscribers) -> Vec<Access> {
+    pub(super) fn grant_access(
+        &mut self,
+        subscribers: &Subscribers,
+        has_devices: bool,
+    ) -> Vec<Access> {
         let mut access = Vec::from_iter(subscribers.all.iter().map(|_| Access::default()));
         let mut classes = Classes {
             room: CLASSES_MAX.saturating_sub(self.tags.classes().count() + SPARE_CLASSES),
@@ -99,6 +103,8 @@ impl Importer<'_> {
                 *counts.entry((*owner, link.clone())).or_default() += 1;
             }
         }
+        // The host of a device hides a subscriber's reservation, but not its classes.
+        let prefers_pools = has_devices && 2 * audiences.len() <= classes.room;
         let overlapping = overlapping(&self.ranges);
         for (position, audience) in audiences {
             let range = &self.ranges[position];
@@ -115,7 +121,7 @@ impl Importer<'_> {
             let is_alone = |owner: &usize| counts[&(*owner, link.clone())] == 1;
             let can_reserve = *condition == Condition::ALWAYS && owners.iter().all(is_alone);
             let is_single = range.last == Some(range.first) && !overlapping.contains(&position);
-            let slot = match can_reserve && is_single && owners.len() == 1 {
+            let slot = match can_reserve && is_single && owners.len() == 1 && !prefers_pools {
                 true => None,
                 false => self.slot(&link, owners, condition, &place, &mut classes),
             };

@@ -20,6 +20,9 @@ use std::collections::{BTreeMap, BTreeSet};
 const FURTHER_DEVICES: &str = "A device of this subscriber that gets an address from another range \
     on the link now has the lease time and options of the subscriber's own range. If the subscriber \
     has several devices, check its entry in hosts.jsonl.";
+const CONDITIONAL: &str = "Some settings of this subscriber depend on a further tag, and became \
+    classes. If a client's `dhcp-host` or another of its identifiers selects a value for the same \
+    option, the order of the lines no longer decides between them. Remove one of the two values.";
 const NO_KEY: &str = "This subscriber was left out, because the configuration combines identifiers \
     in more ways than there can be keys. Add a [[class]] for it.";
 
@@ -48,12 +51,13 @@ impl Subscribers {
 }
 
 impl Importer<'_> {
-    /// Returns the hosts of the subscribers.
+    /// Returns the hosts of the subscribers. The flag is true if other hosts have their own options.
     pub(super) fn subscriber_hosts(
         &mut self,
         (subscribers, access): (&Subscribers, Vec<Access>),
         (ranges, subnets): (&[Range], &Subnets<'_>),
         comparison: &mut Comparison<'_>,
+        has_host_settings: bool,
     ) -> Vec<Host> {
         let fallbacks = BTreeMap::from_iter(
             subnets.iter().map(|(prefix, own)| (*prefix, for_other_addresses(own))),
@@ -107,7 +111,24 @@ impl Importer<'_> {
             }
             entries.extend(own.into_iter().map(|(host, own)| (&subscriber.identity, host, own)));
         }
+        self.report_precedence(&entries, has_host_settings);
         self.with_keys(entries)
+    }
+
+    /// Conditional settings are classes, which add up with the settings of a client's other host.
+    fn report_precedence(
+        &mut self,
+        entries: &[(&Identity, Host, Parameters)],
+        has_host_settings: bool,
+    ) {
+        let with_settings = entries.iter().filter(|(.., own)| *own != Parameters::default());
+        let shapes = BTreeSet::from_iter(
+            with_settings.map(|(identity, ..)| Vec::from_iter(identity.keys())),
+        );
+        let conditional = entries.iter().filter(|(.., own)| !own.when.is_empty());
+        for (_, host, _) in conditional.filter(|_| has_host_settings || shapes.len() > 1) {
+            self.report.changed(&host.place, &format!("host {}", host.name), CONDITIONAL);
+        }
     }
 
     /// Returns a subscriber's host with only its classes, and its tags without and with its own.

@@ -84,7 +84,7 @@ fn pools_of_subscribers_share_classes_across_links() {
 
 #[test]
 fn excluded_and_ignored_subscribers_get_a_class() {
-    let lines = each(20, "dhcp-circuitid=set:c#,flat#");
+    let lines = each(30, "dhcp-circuitid=set:c#,flat#");
     let others = "dhcp-range=tag:!any,10.0.9.1,10.0.9.9,255.255.0.0\ndhcp-ignore=tag:c3\ndhcp-ignore=tag:c4\n";
     check_lines(
         &[others, "tag-if=set:any,tag:c*\n", &lines],
@@ -100,7 +100,7 @@ fn excluded_and_ignored_subscribers_get_a_class() {
 
 #[test]
 fn subscribers_are_not_known() {
-    let lines = each(20, "dhcp-circuitid=set:c#,flat#\ndhcp-option=tag:c#,42,@");
+    let lines = each(30, "dhcp-circuitid=set:c#,flat#\ndhcp-option=tag:c#,42,@");
     let host = "dhcp-host=2:0:0:0:0:1,desk\ndhcp-option=tag:known,26,9000\n";
     check_lines(
         &[SHARED, &lines, host],
@@ -110,7 +110,7 @@ fn subscribers_are_not_known() {
 
 #[test]
 fn a_host_gets_the_options_of_its_mac_address() {
-    let lines = each(20, "dhcp-mac=set:c#,2:0:0:0:0:#\ndhcp-option=tag:c#,42,@");
+    let lines = each(30, "dhcp-mac=set:c#,2:0:0:0:0:#\ndhcp-option=tag:c#,42,@");
     let host = r#""address":["10.0.0.9"],"options":{"ntp-servers":["10.0.1.8"]}"#;
     check_lines(
         &[SHARED, &lines, "dhcp-host=2:0:0:0:0:7,10.0.0.9"],
@@ -120,7 +120,7 @@ fn a_host_gets_the_options_of_its_mac_address() {
 
 #[test]
 fn differences_are_reported() {
-    let subscribers = each(20, "dhcp-circuitid=set:c#,flat#\ndhcp-remoteid=set:m#,modem#");
+    let subscribers = each(30, "dhcp-circuitid=set:c#,flat#\ndhcp-remoteid=set:m#,modem#");
     let own = "dhcp-range=tag:c2,10.0.1.1,10.0.1.1,255.255.0.0\n";
     for (line, weight) in [
         ("dhcp-range=tag:c1,10.0.1.2,10.0.1.2,255.255.0.0", None),
@@ -138,11 +138,28 @@ fn differences_are_reported() {
 
 #[test]
 fn a_lease_gets_the_line_of_its_reserved_address() {
-    let text = each(20, "dhcp-circuitid=set:c#,f#\ndhcp-range=tag:c#,@,@,255.255.0.0");
+    let text = each(30, "dhcp-circuitid=set:c#,f#\ndhcp-range=tag:c#,@,@,255.255.0.0");
     let files =
         Texts::new([("dnsmasq.conf", &text[..]), ("l", "0 02:00:00:00:00:01 10.0.1.8 * *")]);
     check_pieces(
         import(files, &[], &["l".to_owned()]),
         &[r#""relay_agent_information":"01026637""#],
     );
+}
+
+#[test]
+fn devices_with_a_host_keep_the_address_of_their_line() {
+    let lines = "dhcp-circuitid=set:c#,flat#\ndhcp-range=tag:c#,@,@,255.255.0.0";
+    let host = "dhcp-host=2:0:0:0:0:1,5m\n";
+    check_lines(&[host, &each(20, lines)], &["classes = [\"c19\"]", "![[key]]", EXACT]);
+    check_lines(&[host, &each(90, lines)], &["classes = [\"subscriber-pool-90\"]", EXACT]);
+    check_lines(&[host, &each(300, lines)], &["![[subnet.pool]]", "only its first matching host"]);
+}
+
+#[test]
+fn conditional_settings_that_may_compete_are_reported() {
+    let lines = each(30, "dhcp-circuitid=set:c#,flat#\ndhcp-remoteid=set:m#,modem#");
+    let phone = "dhcp-vendorclass=set:phone,a\ndhcp-option=tag:c1,tag:phone,26,1400\n";
+    check_lines(&[SHARED, &lines, phone], &[EXACT]);
+    check_lines(&[SHARED, "dhcp-option=tag:m1,26,1500\n", &lines, phone], &["no longer decides"]);
 }
