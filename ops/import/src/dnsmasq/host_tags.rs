@@ -4,6 +4,7 @@
 //! each host gets the resulting options itself.
 
 use super::Importer;
+use super::hosts::HostLine;
 use super::levels::Subnets;
 use super::ranges::{Range, for_other_addresses};
 use super::tags::{Filter, matching};
@@ -25,6 +26,24 @@ pub(super) struct Comparison<'r> {
 type Exceptions = Vec<(Prefix, Parameters)>;
 
 impl Importer<'_> {
+    /// Applies a `tag-if` for each host to that host, so that its own tag needs no class.
+    pub(super) fn inline_host_rules(&mut self) {
+        let mut own = BTreeSet::from_iter(self.host_lines.iter().flat_map(HostLine::tags).cloned());
+        let of_links = self.link_tags(self.ranges.iter());
+        self.tags
+            .set_by_lines()
+            .chain(of_links.iter().map(String::as_str))
+            .for_each(|tag| _ = own.remove(tag));
+        if own.len() <= HOST_TAG_CLASSES_MAX {
+            return;
+        }
+        let aliases = self.tags.take_aliases(&own);
+        for line in &mut self.host_lines {
+            let implied = line.tags().iter().filter_map(|tag| aliases.get(tag)).flatten();
+            line.add_tags(Vec::from_iter(implied.cloned()));
+        }
+    }
+
     /// Returns these tags if they are many. All other tags of hosts become classes.
     /// `of_subscribers` are private to other hosts, so a line cannot have both kinds.
     pub(super) fn private_tags(

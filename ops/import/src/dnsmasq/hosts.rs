@@ -89,6 +89,10 @@ impl HostLine {
         self.host.keys.is_empty() && self.patterns.is_empty()
     }
 
+    pub(super) fn add_tags(&mut self, tags: impl IntoIterator<Item = String>) {
+        self.host.classes.extend(tags);
+    }
+
     pub(super) fn tags(&self) -> &BTreeSet<String> {
         &self.host.classes
     }

@@ -292,6 +292,7 @@ impl<'s> Importer<'s> {
         if let Some(place) = self.reads_ethers.take() {
             self.read_ethers(&place, config);
         }
+        self.inline_host_rules();
         let subscribers = self.subscribers();
         let (mut hosts, reservations) = self.hosts(!subscribers.all.is_empty());
         let mut private = self.private_tags(&hosts, &subscribers.dependent);

@@ -143,6 +143,27 @@ impl Tags {
         tags
     }
 
+    /// Removes the rules that only give further tags to the clients with one of these, and whose
+    /// order does not matter. Returns the tags that each of these implies.
+    pub(super) fn take_aliases(
+        &mut self,
+        tags: &BTreeSet<String>,
+    ) -> BTreeMap<String, Vec<String>> {
+        let set = BTreeSet::from_iter(self.rules.iter().flat_map(|(_, set, _)| set).cloned());
+        let names = BTreeSet::from_iter(self.rule_filters().flat_map(Filter::names));
+        let read = names.into_iter().flat_map(|name| matching(&set, name)).map(String::as_str);
+        let fixed = BTreeSet::from_iter(read.chain(BUILT_IN));
+        let mut aliases: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        self.rules.retain(|(_, set, filter)| match &filter.0[..] {
+            [tag] if tags.contains(tag) && set.iter().all(|own| !fixed.contains(&own[..])) => {
+                aliases.entry(tag.clone()).or_default().extend_from_slice(set);
+                false
+            }
+            _ => true,
+        });
+        aliases
+    }
+
     pub(super) fn rules(&self) -> &[(FileLine, Vec<String>, Filter)] {
         &self.rules
     }

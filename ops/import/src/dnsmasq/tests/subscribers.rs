@@ -163,3 +163,14 @@ fn conditional_settings_that_may_compete_are_reported() {
     check_lines(&[SHARED, &lines, phone], &[EXACT]);
     check_lines(&[SHARED, "dhcp-option=tag:m1,26,1500\n", &lines, phone], &["no longer decides"]);
 }
+
+#[test]
+fn a_rule_for_each_host_needs_no_class_for_each() {
+    let lines =
+        each(300, "dhcp-host=id:c#,set:own#\ntag-if=set:gold,tag:own#\ndhcp-option=tag:own#,42,@");
+    let gold = "dhcp-range=tag:gold,10.0.9.1,10.0.9.9,255.255.0.0\n";
+    check_lines(
+        &[gold, &lines],
+        &[r#"{"ntp-servers":["10.0.1.8"]},"classes":["gold"]}"#, "!own7", EXACT],
+    );
+}
