@@ -95,8 +95,21 @@ impl Value {
         pairs
     }
 
+    /// Moves the test that a value is long enough into the term. A concatenation then needs no second
+    /// case for short values, and can be a single key.
+    fn without_guard(self) -> Value {
+        let [(condition, term)] = &self.0[..] else { return self };
+        match counted_from_end(term) {
+            Some((inner, offset)) if has_octet(inner, offset) == *condition => {
+                let guarded = Term::concat([absent_without_octet(inner, offset), term.clone()]);
+                Value::of(guarded).unwrap_or(self)
+            }
+            _ => self,
+        }
+    }
+
     pub(super) fn concat(self, other: &Value) -> Answer<Value> {
-        let pairs = self.pairs(other).into_iter();
+        let pairs = self.without_guard().pairs(&other.clone().without_guard()).into_iter();
         Value::new(pairs.map(|(condition, terms)| (condition, Term::concat(terms))))
     }
 
@@ -222,6 +235,24 @@ fn range_len(start: i64, end: Option<i64>) -> Option<i64> {
         None if start < 0 => Some(-start),
         _ => None,
     }
+}
+
+/// For a range that counts from the end, returns its argument and the offset that this must reach.
+fn counted_from_end(term: &Term) -> Option<(&Term, i64)> {
+    match term {
+        Term::Cased(inner, _) | Term::Hex(inner, _) | Term::Digits(inner, _) => {
+            counted_from_end(inner)
+        }
+        Term::Slice(inner, start @ ..0, _) => Some((inner, -start - 1)),
+        _ => None,
+    }
+}
+
+/// Returns a term that is empty if the value has an octet at this offset, and absent otherwise.
+/// It relies on a 16-bit number being absent if it has only one octet.
+fn absent_without_octet(term: &Term, offset: i64) -> Term {
+    let pair = Term::concat([term.clone().slice(offset, Some(offset + 1)), vec![0].into()]);
+    pair.digits(Digits::new(10, 16, b"").expect("the notation is valid")).slice(0, Some(0))
 }
 
 /// A range that counts from the end has its full length only if its start is inside the value.

@@ -98,3 +98,13 @@ fn ipv6_classes_of_subscribers_become_hosts() {
     let host = r#"["subscriber=line299"],"classes":["subscriber-lifetimes"],"ipv6":{"options":{"dns-servers":["fd00::299"]},"prefix":["fd01:299::/48"],"subnet":"fd00::/64"}"#;
     check(&config.to_string(), &[host, "![[prefix_pool]]", "!would refuse", "!precedence"]);
 }
+
+#[test]
+fn subscribers_by_the_end_of_a_field_share_one_key() {
+    let classes = (0..300).map(|n| {
+        let test = format!("relay4[2].hex + substring(relay4[1].hex, -4, 4) == 'sw{n:04}'");
+        json!({"name": format!("c{n}"), "test": test, "boot-file-name": format!("{n}.cfg")})
+    });
+    let config = json!({"Dhcp4": {"client-classes": Value::from_iter(classes)}});
+    check(&config.to_string(), &[r#""key":["subscriber=sw0299"]"#, EXACT]);
+}
