@@ -62,6 +62,13 @@ struct Usage {
     pools: BTreeMap<usize, usize>,
 }
 
+/// Returns the positions of the classes that are in a family which is too large to stay.
+pub(crate) fn subscriber_classes(classes: &[Class]) -> BTreeSet<usize> {
+    let families = families::families(classes.iter().map(|class| &class.condition).enumerate());
+    let large = families.into_iter().filter(|family| family.members.len() > KEPT_CLASSES_MAX);
+    large.flat_map(|family| family.members).map(|(position, _)| position).collect()
+}
+
 /// Turns families of classes into hosts, until few classes are left. Classes that are used in the
 /// same lists are replaced there by one class, which is added to `generated.first`.
 pub(crate) fn fold(

@@ -80,7 +80,14 @@ fn classes_of_subscribers_become_hosts() {
     let host =
         r#"["subscriber=012b"],"address":["10.0.3.99"],"options":{"tftp-server-name":"s299"}"#;
     check(&subscribers(option(3, "10.0.0.1")), &[host, EXACT]);
-    check(&subscribers(option(66, "own")), &[host, "NOT CARRIED OVER", "of 300 classes"]);
+    let everywhere = subscribers(option(66, "own"));
+    check(&everywhere, &["10.0.3.99", "!s299", "!NOT CARRIED OVER"]);
+    let mut config: Value = serde_json::from_str(&everywhere).expect("JSON");
+    let mut add = |key: &str, item| config["Dhcp4"][key].as_array_mut().expect("a list").push(item);
+    add("subnet4", json!({"subnet": "10.1.0.0/16"}));
+    add("client-classes", json!({"name": "ALL", "option-data": option(66, "all")}));
+    let moved = "[[when]]\nmatch = 'member \"ALL\"'";
+    check(&config.to_string(), &[host, moved, "NOT CARRIED OVER", "of 301 classes"]);
 }
 
 #[test]

@@ -10,12 +10,15 @@ use crate::network::Network;
 use crate::options::{Options, Sending};
 use crate::parameters::{Parameters, When};
 use crate::report::ImportReport;
+use crate::subscribers::subscriber_classes;
 use ops_config::limits::CONDITIONALS_MAX;
 use std::collections::{BTreeMap, BTreeSet};
 
 const OUTRANKS_LINKS: &str = "Too many classes set this option to keep their values below those of \
-    the subnets and pools that also set it. The classes now take precedence. Remove the option from \
-    the classes whose clients should get the value of their subnet or pool.";
+    the subnets and pools that also set it. This class and those like it now take precedence, also \
+    over other classes. Remove the option from the classes whose clients should get another value.";
+const HIDDEN_BY_LINKS: &str = "Every subnet sets this option too, so Kea never sent the values of \
+    these classes.";
 
 /// Gives each option the `send` of the levels around it.
 pub(super) fn inherit_sending(
@@ -126,17 +129,16 @@ pub(super) fn move_below_subnets(
     let of_classes = network.classes.iter().flat_map(|class| tagged(&class.parameters));
     let contested = of_links(network).chain(of_classes).flatten().map(|(code, _)| *code);
     let contested = contested.chain(overridden.filter_map(|code| code.try_into().ok())).collect();
-    let contested = movable(network, contested, report);
+    let movable = movable(network, contested, report);
     let mut moved = Vec::new();
-    for class in &mut network.classes {
+    for (position, class) in network.classes.iter_mut().enumerate() {
         let condition = Condition::Member(class.name.clone());
         for when in class.parameters.when.drain(..) {
             moved.push(When { condition: condition.clone().and(when.condition), ..when });
         }
         let own = std::mem::take(&mut class.parameters.options).into_iter();
-        let (options, kept): (Options, Options) = own.partition(|(code, option)| {
-            contested.contains(code) && option.sending != Sending::Never
-        });
+        let (options, kept): (Options, Options) =
+            own.partition(|(code, _)| movable.contains(&(position, *code)));
         class.parameters.options = kept;
         if !options.is_empty() {
             let parameters = Parameters { options, ..Parameters::default() };
@@ -148,9 +150,13 @@ pub(super) fn move_below_subnets(
     len
 }
 
-/// Returns those of these options for whose classes there are enough `when` sections. An option
-/// moves from all its classes or from none, so that their order is kept.
-fn movable(network: &Network, codes: BTreeSet<u8>, report: &mut ImportReport) -> BTreeSet<u8> {
+/// Returns the classes, by position, from which each of these options can move. It stays in the
+/// classes of subscribers if there are not enough `when` sections, or else in all classes.
+fn movable(
+    network: &mut Network,
+    codes: BTreeSet<u8>,
+    report: &mut ImportReport,
+) -> BTreeSet<(usize, u8)> {
     let mut users: BTreeMap<u8, Vec<usize>> = BTreeMap::new();
     for (position, class) in network.classes.iter().enumerate() {
         let options =
@@ -163,15 +169,47 @@ fn movable(network: &Network, codes: BTreeSet<u8>, report: &mut ImportReport) ->
     users.sort_by_key(|(_, classes)| classes.len());
     let (mut movable, mut moved) = (BTreeSet::new(), BTreeSet::new());
     let room = CONDITIONALS_MAX.saturating_sub(network.parameters.when.len());
-    for (code, classes) in users {
-        if moved.len() + classes.iter().filter(|class| !moved.contains(*class)).count() <= room {
-            movable.insert(code);
-            moved.extend(classes);
-        } else {
+    let of_subscribers = subscriber_classes(&network.classes);
+    for (code, mut classes) in users {
+        let fits = |classes: &[usize]| {
+            moved.len() + classes.iter().filter(|class| !moved.contains(*class)).count() <= room
+        };
+        if !fits(&classes) {
             let shown =
                 format!("option {} of {} classes", network.definitions.name(code), classes.len());
-            report.missing(&network.classes[classes[0]].place, &shown, OUTRANKS_LINKS);
+            let first =
+                classes.iter().find(|class| of_subscribers.contains(class)).unwrap_or(&classes[0]);
+            let place = network.classes[*first].place.clone();
+            if is_hidden_everywhere(network, code, &classes) {
+                classes
+                    .iter()
+                    .for_each(|at| _ = network.classes[*at].parameters.options.remove(&code));
+                report.unneeded(&place, &shown, HIDDEN_BY_LINKS);
+                continue;
+            }
+            report.missing(&place, &shown, OUTRANKS_LINKS);
+            classes.retain(|class| !of_subscribers.contains(class));
+        }
+        if fits(&classes) {
+            movable.extend(classes.iter().map(|class| (*class, code)));
+            moved.extend(classes);
         }
     }
     movable
+}
+
+/// True if the option of these classes has no effect, because every subnet has its own.
+fn is_hidden_everywhere(network: &Network, code: u8, classes: &[usize]) -> bool {
+    let sets = |level: &Parameters| level.options.contains_key(&code);
+    let shared = network.shared.iter().filter(|shared| sets(&shared.parameters));
+    let shared = BTreeSet::from_iter(shared.map(|shared| Some(&shared.name)));
+    let is_usual =
+        |at: &usize| network.classes[*at].parameters.options[&code].sending == Sending::Usual;
+    // The sub-options of option 125 are merged.
+    code != 125
+        && classes.iter().all(is_usual)
+        && network
+            .subnets
+            .iter()
+            .all(|own| sets(&own.parameters) || shared.contains(&own.network.as_ref()))
 }
