@@ -1,9 +1,9 @@
 //! `dhcp-host`, and the file `ethers` of the old server.
 
 use super::lines::Line;
+use super::matchers::{by_hardware, by_name};
 use super::names::{beside, rows};
 use super::ranges::LEASE_MIN;
-use super::tags::{by_hardware, by_name};
 use super::values;
 use super::{Importer, advice};
 use crate::condition::Condition;

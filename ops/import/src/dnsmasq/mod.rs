@@ -13,6 +13,7 @@ mod identities;
 mod leases;
 mod levels;
 mod lines;
+mod matchers;
 mod names;
 mod options;
 mod ranges;
@@ -368,8 +369,9 @@ impl<'s> Importer<'s> {
     /// Makes the classes of `dhcp-ignore`. It does not see the tags of ranges.
     fn ignore(&mut self) {
         let subnets = self.by_interface();
-        let clients =
-            Vec::from_iter(self.ignored.iter().map(|it| self.passing(&it.1, &subnets, &[])));
+        let clients = Vec::from_iter(
+            self.ignored.iter().map(|(_, filter)| self.passing(filter, &subnets, &[])),
+        );
         for ((place, _), clients) in self.ignored.iter().zip(clients) {
             self.generated.ignore(clients, place);
         }

@@ -5,7 +5,8 @@
 
 use super::filter_index::FilterIndex;
 use super::lines::Line;
-use super::tags::{Filter, TagView, Tags, option_field, wanted};
+use super::matchers::option_field;
+use super::tags::{Filter, TagView, Tags, wanted};
 use super::values::{self, OptionValue, contains};
 use crate::cases::{Oracle, cases};
 use crate::options::{OptionData, OptionSetting, Sending, SubOptions, encode_sub_options};

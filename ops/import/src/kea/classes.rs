@@ -102,7 +102,7 @@ impl Importer<'_> {
     ) {
         let (uses, place) = (&mut self.class_uses, subnet.object.place);
         uses.guards
-            .extend(subnet.guards.iter().flatten().map(|it| (place.clone(), (*it).to_owned())));
+            .extend(subnet.guards.iter().flatten().map(|name| (place.clone(), (*name).to_owned())));
         let link = Some(link).filter(|_| !subnet.has_local_classes);
         let names = uses.additional.add(&subnet.additional, (position, None), link);
         if link.is_some() {
@@ -156,7 +156,8 @@ impl Importer<'_> {
         }
         self.spawn_classes(&mut classes);
         let names = BTreeSet::from_iter(classes.iter().map(|own| own.class.name.clone()));
-        for (name, place) in self.class_uses.tags.iter().filter(|it| !names.contains(it.0)) {
+        for (name, place) in self.class_uses.tags.iter().filter(|(name, _)| !names.contains(*name))
+        {
             self.report.changed(place, &format!("class {name}"), UNDEFINED_CLASS);
             let class = Class::new(name.clone(), place, Condition::Nobody);
             classes.push(KeaClass { turn: Turn::OfHost, class, settings: S::default() });
