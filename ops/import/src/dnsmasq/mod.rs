@@ -316,6 +316,7 @@ impl<'s> Importer<'s> {
             &mut comparison,
             has_host_settings,
         ));
+        self.refuse_bootp_of_subscribers(config);
         leases.add_lines(std::mem::take(&mut self.reserved_lines));
         self.report_unplaced(comparison, &subnets);
         self.levels(&subnets, config);

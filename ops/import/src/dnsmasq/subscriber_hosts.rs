@@ -115,6 +115,18 @@ impl Importer<'_> {
         self.with_keys(entries)
     }
 
+    /// Without `bootp-dynamic`, dnsmasq gives a BOOTP client only the address of a `dhcp-host`.
+    pub(super) fn refuse_bootp_of_subscribers(&mut self, config: &FileLine) {
+        let global = &mut self.network.parameters;
+        if self.reserved_lines.is_empty() || global.clients["bootp"] != "reserved" {
+            return;
+        }
+        match self.with_hosts.is_empty() {
+            true => global.set_client("bootp", "no"),
+            false => self.generated.ignore(Condition::bootp().and(self.tags.known().not()), config),
+        }
+    }
+
     /// Conditional settings are classes, which add up with the settings of a client's other host.
     fn report_precedence(
         &mut self,

@@ -118,6 +118,11 @@ impl Tags {
         self.classes.remove(tag);
     }
 
+    /// Returns the clients that have a `dhcp-host`.
+    pub(super) fn known(&self) -> Condition {
+        Condition::any(self.also_known.iter().cloned().chain([Condition::Known]))
+    }
+
     /// Completes the tags after the last line. `of_hosts` are those that get no class.
     pub(super) fn finish(&mut self, of_hosts: &BTreeSet<String>) {
         self.names = self.set_by_lines().map(str::to_owned).chain(of_hosts.clone()).collect();
@@ -315,9 +320,7 @@ impl TagView<'_> {
     fn of_tag(&self, tag: &str) -> Condition {
         match (self.derived.get(tag), tag) {
             (Some(clients), _) => clients.clone(),
-            (_, "known") => {
-                Condition::any(self.tags.also_known.iter().cloned().chain([Condition::Known]))
-            }
+            (_, "known") => self.tags.known(),
             (_, "bootp") => Condition::bootp(),
             _ if self.tags.classes.contains_key(tag) => Condition::Member(tag.into()),
             _ => Condition::NEVER,

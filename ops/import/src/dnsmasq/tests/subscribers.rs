@@ -174,3 +174,13 @@ fn a_rule_for_each_host_needs_no_class_for_each() {
         &[r#"{"ntp-servers":["10.0.1.8"]},"classes":["gold"]}"#, "!own7", EXACT],
     );
 }
+
+#[test]
+fn bootp_clients_do_not_get_the_address_of_their_line() {
+    let lines = each(300, "dhcp-circuitid=set:c#,flat#\ndhcp-range=tag:c#,@,@,255.255.0.0");
+    check_lines(&[&lines], &["bootp = \"no\""]);
+    check_lines(&[&lines, "bootp-dynamic"], &["bootp = \"automatic\"", "!ignore = true"]);
+    let ignored =
+        "match = 'not exists message-type and not member \"declared-hosts\"'\nignore = true";
+    check_lines(&[&lines, "dhcp-host=2:0:0:0:0:1,10.0.0.9"], &["bootp = \"reserved\"", ignored]);
+}
