@@ -77,8 +77,8 @@ const CONTROL_API: &str = "Tools that use Kea's control API need `[admin.kea]` w
 const METRICS: &str = "Metrics are available at `/metrics`.";
 const LIMITS: &str = "To limit the number of leases, set `addresses`, `addresses6` or `prefixes` \
     in a [[class]]. To limit request rates, set `rates` in a subnet's `clients` section.";
-const DDNS_TUNING: &str = "Leasehold takes DNS names from the client's request or its host \
-    reservation. To override a client's name, set `hostname` in hosts.jsonl.";
+const DDNS_TUNING: &str = "To compute DNS names from the request, set `name = { compute = … }` in \
+    `[clients.dns]` (see docs/reference/values.md). To name one client, set `hostname` in hosts.jsonl.";
 const RADIUS: &str = "RADIUS is not supported. Add a reservation to hosts.jsonl for each client \
     that is defined in RADIUS.";
 const HISTORY: &str = "Leasehold writes no forensic log. `leasehold lease history` shows which \
