@@ -75,6 +75,13 @@ impl Keys {
         Ok(KeyId(position as u8))
     }
 
+    /// Returns an IPv4 key with this value and condition.
+    pub(crate) fn find(&self, value: &Term, condition: Option<&Condition>) -> Option<KeyId> {
+        let is_same =
+            |key: &Key| !key.is_ipv6 && key.value == *value && Some(&key.condition) == condition;
+        self.0.iter().position(is_same).map(|position| KeyId(position as u8))
+    }
+
     fn free_name(&self, wanted: &str) -> String {
         let words = wanted.split(|character: char| !character.is_ascii_alphanumeric());
         let mut stem = words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join("-");

@@ -21,7 +21,7 @@ pub(super) struct ClassDraft {
     /// The condition of `match if`.
     pub(super) condition: Option<Condition>,
     /// The value of `match` or `spawn with`, with which subclasses are compared.
-    compared: Option<Term>,
+    pub(super) compared: Option<Term>,
     /// True if every value has a subclass.
     pub(super) spawns: bool,
     pub(super) subclasses: Vec<Subclass>,
@@ -45,6 +45,19 @@ pub(super) struct Subclass {
 }
 
 impl Subclass {
+    /// Returns a subclass that has only a limit.
+    pub(super) fn limited(value: Vec<u8>, limit: u32, place: &FileLine) -> Subclass {
+        let (place, own_limit) = (place.clone(), Some(limit));
+        Subclass {
+            is_deleted: false,
+            place,
+            value,
+            steps: Vec::new(),
+            own_limit,
+            inherited_limit: None,
+        }
+    }
+
     pub(super) fn limit(&self) -> Option<u32> {
         self.own_limit.or(self.inherited_limit).filter(|limit| *limit > 0)
     }

@@ -127,6 +127,11 @@ impl Importer<'_> {
         if let Some(is_text) = is_text.flatten() {
             return self.check_format(statement, value, is_text);
         }
+        let is_printable =
+            !has_raw_field(value) && !has_binary_constant(value) && references(value).is_empty();
+        if is_printable && known.value_type.format().1 == Format::Text {
+            return Ok(());
+        }
         // An option of the operator's own can be declared without a format, so any result is sent.
         self.unformatted.insert((known.space.clone(), known.code));
         code.into_iter().for_each(|code| self.network.definitions.remove_format(code));

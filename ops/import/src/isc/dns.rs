@@ -1,13 +1,57 @@
-//! Keys and zones of DNS updates.
+//! The parameters, keys and zones of DNS updates.
 
 use super::Importer;
+use super::parameter::{client_rules, flag, seconds, text};
+use super::scope::{Level, Values};
 use super::statement::Statement;
 use crate::dns_keys::{NEW_KEY, algorithm};
 use crate::network::{DnsKey, DnsZone};
+use ops_config_file::value::display_duration;
 use std::collections::BTreeSet;
 use std::net::Ipv6Addr;
 
 impl Importer<'_> {
+    pub(super) fn dns_parameter(
+        &mut self,
+        statement: &Statement<'_>,
+        scope: &mut Values,
+        level: Level,
+    ) -> Result<(), String> {
+        match &statement.word(0)[..] {
+            "ddns-update-style" if statement.word(1) == "none" => {
+                self.updates_dns.take_if(|_| level == Level::Global);
+                let advice = "DDNS is disabled by default. Leasehold sends DNS updates only if \
+                    network.toml has a `[dns]` section.";
+                self.report.unneeded(&statement.place, &statement.shown(), advice);
+            }
+            "ddns-update-style" => {
+                if statement.word(1) == "interim" {
+                    self.network.dns.take_over.get_or_insert("dhcpd");
+                }
+                self.updates_dns = Some((statement.place.clone(), statement.shown()));
+            }
+            "ddns-updates" => client_rules(scope, level)?.set_dns("updates", flag(statement)?),
+            "ddns-domainname" => {
+                let name = text(statement, 255)?;
+                self.remember_parameter("ddns-domainname", &name[..].into(), scope);
+                client_rules(scope, level)?.set_client("name_suffix", name.trim_end_matches('.'));
+            }
+            "ddns-rev-domainname" if text(statement, 255)?.trim_matches('.') == "in-addr.arpa" => {
+                let advice = "Reverse records are always created under in-addr.arpa.";
+                self.report.unneeded(&statement.place, &statement.shown(), advice);
+            }
+            "ddns-ttl" => {
+                let time = display_duration(seconds(statement)?.into());
+                let rules = client_rules(scope, level)?;
+                rules.set_dns("ttl_min", &time[..]);
+                rules.set_dns("ttl_max", &time[..]);
+            }
+            "ddns-hostname" => return self.dns_name(statement, scope, level),
+            _ => self.without_key(statement),
+        }
+        Ok(())
+    }
+
     pub(super) fn dns_key(&mut self, statement: &Statement<'_>, body: &[Statement<'_>]) {
         let find = |word: &str| body.iter().find(|statement| statement.word(0) == word);
         // Base64 has characters that are signs in other statements.

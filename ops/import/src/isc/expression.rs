@@ -46,7 +46,7 @@ pub(super) struct ExpressionReader<'t> {
 }
 
 /// The result of a condition in dhcpd. An `and` whose first part is false has none, and neither has
-/// a pattern for a missing or empty value.
+/// a pattern for a missing value, or for a `substring` after its end.
 #[derive(Clone)]
 struct Truth {
     holds: Condition,
@@ -183,7 +183,9 @@ impl ExpressionReader<'_> {
             let left = left.data()?;
             let (holds, caveat) = pattern::translate(&left, &right.data()?, relation == "~~")?;
             self.caveat = self.caveat.or(caveat);
-            return Ok(Expression::Condition(Truth { holds, has_result: is_nonempty(&left) }));
+            let is_substring = matches!(left, Term::Slice(_, 1.., _));
+            let has_result = if is_substring { is_nonempty(&left) } else { left.exists() };
+            return Ok(Expression::Condition(Truth { holds, has_result }));
         }
         let is_equal = left.equals(right)?;
         let holds = if relation == "=" { is_equal } else { is_equal.not() };

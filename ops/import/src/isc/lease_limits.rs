@@ -82,7 +82,10 @@ impl Importer<'_> {
         let key = match members.key {
             _ if groups.len() > KEPT_CLASSES_MAX => Err(NO_ROOM.to_owned()),
             Some(key) => Ok(key),
-            None => self.add_key(draft, &members.value, Condition::ALWAYS),
+            None => match self.network.keys.find(&members.value, draft.condition.as_ref()) {
+                Some(key) => Ok(key),
+                None => self.add_key(draft, &members.value, Condition::ALWAYS),
+            },
         };
         let key = match key {
             Ok(key) => self.network.keys.get(key).clone(),

@@ -14,7 +14,6 @@ use crate::option_type::{Atom, Given, hexadecimal};
 use crate::options::{Definition, OptionSetting, Space, written_by_server};
 use crate::parameters::LeasePart;
 use crate::term::Term;
-use ops_config_file::value::display_duration;
 use serde_json::json;
 
 /// The longest `ping_check`.
@@ -152,47 +151,6 @@ impl Importer<'_> {
     pub(super) fn without_key(&mut self, statement: &Statement<'_>) {
         let (weight, advice) = advice::statement(&statement.word(0), &statement.word(1));
         self.report.add(weight, &statement.place, &statement.shown(), advice);
-    }
-
-    fn dns_parameter(
-        &mut self,
-        statement: &Statement<'_>,
-        scope: &mut Values,
-        level: Level,
-    ) -> Result<(), String> {
-        match &statement.word(0)[..] {
-            "ddns-update-style" if statement.word(1) == "none" => {
-                self.updates_dns.take_if(|_| level == Level::Global);
-                let advice = "DDNS is disabled by default. Leasehold sends DNS updates only if \
-                    network.toml has a `[dns]` section.";
-                self.report.unneeded(&statement.place, &statement.shown(), advice);
-            }
-            "ddns-update-style" => {
-                if statement.word(1) == "interim" {
-                    self.network.dns.take_over.get_or_insert("dhcpd");
-                }
-                self.updates_dns = Some((statement.place.clone(), statement.shown()));
-            }
-            "ddns-updates" => client_rules(scope, level)?.set_dns("updates", flag(statement)?),
-            "ddns-domainname" => {
-                let name = text(statement, 255)?;
-                self.remember_parameter("ddns-domainname", &name[..].into(), scope);
-                client_rules(scope, level)?.set_client("name_suffix", name.trim_end_matches('.'));
-            }
-            "ddns-rev-domainname" if text(statement, 255)?.trim_matches('.') == "in-addr.arpa" => {
-                let advice = "Reverse records are always created under in-addr.arpa.";
-                self.report.unneeded(&statement.place, &statement.shown(), advice);
-            }
-            "ddns-ttl" => {
-                let time = display_duration(seconds(statement)?.into());
-                let rules = client_rules(scope, level)?;
-                rules.set_dns("ttl_min", &time[..]);
-                rules.set_dns("ttl_max", &time[..]);
-            }
-            "ddns-hostname" => return self.dns_name(statement, scope, level),
-            _ => self.without_key(statement),
-        }
-        Ok(())
     }
 
     fn permit(
@@ -401,7 +359,7 @@ pub(super) fn seconds(statement: &Statement<'_>) -> Result<u32, String> {
     })
 }
 
-fn flag(statement: &Statement<'_>) -> Result<bool, String> {
+pub(super) fn flag(statement: &Statement<'_>) -> Result<bool, String> {
     match &statement.word(1)[..] {
         _ if statement.tokens.len() == 1 => Ok(true),
         "true" | "on" => Ok(true),
@@ -412,8 +370,8 @@ fn flag(statement: &Statement<'_>) -> Result<bool, String> {
     }
 }
 
-/// Returns the text of a statement such as `filename "x"`.
-fn text(statement: &Statement<'_>, len_max: usize) -> Result<String, String> {
+/// Returns the text of a statement such as `ddns-domainname "x"`.
+pub(super) fn text(statement: &Statement<'_>, len_max: usize) -> Result<String, String> {
     let text = match &statement.tokens[..] {
         [_, Token::Text(text)] | [_, Token::Sign('='), Token::Text(text)] => &text[..],
         [_, Token::Word(word)] => word.as_bytes(),

@@ -1,7 +1,7 @@
 //! Turns one class per subscriber, and its pools of one address or prefix, into a host.
 
 use super::Importer;
-use super::classes::ClassDraft;
+use super::classes::{ClassDraft, Subclass};
 use super::hosts::{HostDraft, Origin, OwnPool};
 use super::levels::INHERITED;
 use super::members::summary;
@@ -19,6 +19,18 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The room that is left for the classes of hosts, limits and `deny` statements.
 const SPARE_CLASSES: usize = 32;
 
+const NOT_COUNTED: &str = "The pool of this class, and of others like it, became a reserved \
+    address, which does not count toward the `lease limit`. If other pools admit these clients, \
+    they can now lease one more address. Lower the `limit` in the [[class]].";
+
+/// True unless a condition compares a field with a list, whose values would get separate limits.
+fn has_one_value(condition: &Condition) -> bool {
+    match condition {
+        Condition::All(row) => row.iter().all(has_one_value),
+        other => other.equality().is_none_or(|(_, values)| values.len() == 1),
+    }
+}
+
 impl Importer<'_> {
     /// Replaces the classes that a key can tell apart. Returns the settings that have moved.
     pub(super) fn fold_classes(&mut self, drafts: &mut Vec<ClassDraft>) -> Vec<Moved> {
@@ -30,6 +42,7 @@ impl Importer<'_> {
             self.take_own_pools(subscribers.iter().flat_map(|one| &one.pools).collect());
         let mut slots: Vec<Option<ClassDraft>> = drafts.drain(..).map(Some).collect();
         let mut families: BTreeMap<KeyId, (Vec<usize>, Vec<HostDraft>)> = BTreeMap::new();
+        let mut limited: BTreeMap<KeyId, (Vec<Subclass>, bool)> = BTreeMap::new();
         let mut reported = BTreeSet::new();
         for Subscriber { class, key, host, pools: own } in subscribers {
             let Some(draft) = slots[class].take() else { continue };
@@ -39,6 +52,13 @@ impl Importer<'_> {
                     .partition(|at| self.blocks.0[*at].level.has_only_hosts());
             if reported.insert(draft.outer) && self.gives_settings_elsewhere(&others) {
                 self.report.changed(&draft.place, &draft.shown, INHERITED);
+            }
+            if let Some((limit, (_, value))) = draft.limit.zip(host.keys.first()) {
+                let (subclasses, is_reported) = limited.entry(key).or_default();
+                subclasses.push(Subclass::limited(value.clone(), limit, &draft.place));
+                if !own.is_empty() && !std::mem::replace(is_reported, true) {
+                    self.report.changed(&draft.place, &draft.shown, NOT_COUNTED);
+                }
             }
             let steps = self.blocks.steps_of(&groups).cloned().chain(draft.steps).collect();
             let origin = Origin::Class(own.iter().filter_map(|at| pools.remove(at)).collect());
@@ -61,7 +81,24 @@ impl Importer<'_> {
             }
             self.members.append(&mut hosts);
         }
+        let count = slots.len();
         drafts.extend(slots.into_iter().flatten());
+        // The limit of such a class is that of a subclass with its value.
+        for (key, (subclasses, _)) in limited {
+            let (name, key) =
+                (self.generated.free_name("limited-subscribers"), self.network.keys.get(key));
+            drafts.push(ClassDraft {
+                condition: Some(key.condition.clone()),
+                compared: Some(key.value.clone()),
+                subclasses,
+                ..ClassDraft::new(
+                    name.clone(),
+                    &key.place,
+                    format!("class {name}"),
+                    (GLOBAL, count),
+                )
+            });
+        }
         moved
     }
 
@@ -73,7 +110,8 @@ impl Importer<'_> {
             let inherited: usize = around.map(|at| self.blocks.0[at].steps.len()).sum();
             let cases = inherited
                 + draft.steps.iter().filter(|step| step.condition != Condition::ALWAYS).count();
-            1 + cases
+            1 + usize::from(draft.limit.is_some())
+                + cases
                 + usize::from(cases > 0 && !draft.steps.is_empty())
                 + draft.subclasses.len().min(KEPT_CLASSES_MAX)
         };
@@ -97,7 +135,8 @@ impl Importer<'_> {
 
     fn find_subscribers(&mut self, drafts: &[ClassDraft]) -> Vec<Subscriber> {
         let candidates = drafts.iter().map(|draft| {
-            let is_plain = draft.compared().is_none() && draft.limit.is_none();
+            let is_plain = draft.compared().is_none()
+                && (draft.limit.is_none() || draft.condition.iter().all(has_one_value));
             let condition = draft.condition.as_ref().filter(|_| is_plain);
             Candidate {
                 name: &draft.name,
@@ -188,7 +227,6 @@ impl Importer<'_> {
                 hosts[*member].host.classes.insert(name.clone());
             }
         }
-        draft.is_generated = true;
-        draft
+        ClassDraft { is_generated: true, ..draft }
     }
 }

@@ -3,12 +3,13 @@
 use super::Importer;
 use super::expression::Moment;
 use super::lexer::{Lexer, Token};
-use super::operand::{Answer, among};
+use super::operand::{Answer, Operand, among};
 use super::scope::{Level, Step};
 use super::statement::Statement;
 use crate::condition::Condition;
 use crate::limits::SWITCH_LABELS_MAX;
 use crate::report::FileLine;
+use crate::term::Term;
 use std::collections::BTreeSet;
 
 /// The value of a `case`, or nothing for `default`.
@@ -73,6 +74,17 @@ impl Importer<'_> {
         parts: &[&[Statement<'_>]],
     ) -> Answer<Vec<Condition>> {
         let value = self.reader(&statement.tokens[1..], Moment::Statement).operand()?;
+        // dhcpd takes a bare variable for a number, so one that holds octets selects `default`.
+        let mut words =
+            statement.tokens[1..].iter().filter(|token| !matches!(token, Token::Sign(_)));
+        let value = match (value, words.next(), words.next()) {
+            (Operand::Data(_), Some(Token::Word(word)), None)
+                if self.variables.is_assigned(word) =>
+            {
+                Operand::Data(Term::Absent)
+            }
+            (value, ..) => value,
+        };
         // For each part: the values that enter at it, and whether all others do.
         let (mut entries, mut all) = (Vec::new(), BTreeSet::new());
         let mut has_default = false;

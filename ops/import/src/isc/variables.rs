@@ -133,6 +133,10 @@ impl Variables {
         all
     }
 
+    pub(super) fn is_assigned(&self, name: &str) -> bool {
+        self.assignments.contains_key(&name.to_ascii_lowercase())
+    }
+
     /// Returns the value of a variable.
     pub(super) fn read(&self, name: &str, moment: Moment) -> Answer<Operand> {
         let Some(count) = self.assignments.get(name) else { return Err(unsupported(name)) };

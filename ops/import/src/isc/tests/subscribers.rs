@@ -131,3 +131,19 @@ fn classes_stay_while_there_is_room() {
         repeat(200, |n| format!("class \"c{n}\" {{ match if option user-class = \"{n}\"; }}"));
     check(&classes, &["name = \"c199\"", "![[key]]"]);
 }
+
+#[test]
+fn limits_of_classes_become_a_limit_per_key() {
+    let limit = r#"limit = { addresses = 2, per = "subscriber" }"#;
+    check(
+        &subnet(&own_pools("lease limit 2;", "")),
+        &[limit, "one more address", "!NOT CARRIED OVER"],
+    );
+    let classes = repeat(1500, |n| {
+        format!(
+            "class \"c{n}\" {{ match if option agent.circuit-id = \"{n}\"; lease limit {}; }}",
+            1 + n % 2
+        )
+    });
+    check(&classes, &[limit, &limit.replace('2', "1"), EVERYTHING]);
+}

@@ -62,6 +62,9 @@ fn values_that_the_server_would_omit_are_reported() {
     ] {
         check(statement, &[REPORTED, "!compute ="]);
     }
+    let digits =
+        r#"option own code 224 = text; option own = binary-to-ascii(16, 8, "", hardware);"#;
+    check(digits, &["format = \"text\""]);
     check("option own code 150 = string; option own = hardware;", &["Leasehold omits"]);
     check("option own code 224 = string; option own = hardware;", &["format = \"hex\"", EXACT]);
 }
@@ -162,6 +165,8 @@ fn switch_falls_through_until_break() {
         "switch (option host-name) { case \"a\":\n\nmin-secs 3; }",
         &["dhcpd.conf:3: min-secs 3"],
     );
+    let variable = r#"set v = option host-name; switch (v) { case "a": filename "a"; break; default: filename "d"; }"#;
+    check(variable, &["[boot]\nfile = \"d\"", "!\"a\""]);
     let numeric = r#"switch (extract-int(option host-name, 8)) { case 97: filename "a"; }"#;
     check(numeric, &["option.host-name starts-with \"a\""]);
     check(r#"switch (lease-time) { case 1: filename "a"; }"#, &[REPORTED]);
