@@ -10,10 +10,15 @@ use crate::options::{OptionSetting, Options};
 use crate::parameters::{Parameters, When};
 use crate::report::FileLine;
 use ops_config::limits::EXPRESSION_QUESTIONS_MAX;
+use std::collections::BTreeMap;
+
+/// Classes with the numbers of their groups. No client is in two classes of one group.
+pub(crate) type DisjointClasses = BTreeMap<String, usize>;
 
 /// Gives the answers of one combination.
 pub(crate) struct Oracle<'a> {
     answers: &'a [(Condition, bool)],
+    disjoint: &'a DisjointClasses,
     /// The first question that has no answer yet.
     open: Option<Condition>,
 }
@@ -25,21 +30,31 @@ impl Oracle<'_> {
             Condition::All(row) => row.iter().all(|part| self.holds(part)),
             Condition::Any(row) => row.iter().any(|part| self.holds(part)),
             Condition::Not(inner) => !self.holds(inner),
-            question => match self.answers.iter().find_map(|known| follows(question, known)) {
-                Some(answer) => answer,
-                None => {
-                    self.open.get_or_insert_with(|| question.clone());
-                    true
+            question => {
+                match self.answers.iter().find_map(|known| follows(question, known, self.disjoint))
+                {
+                    Some(answer) => answer,
+                    None => {
+                        self.open.get_or_insert_with(|| question.clone());
+                        true
+                    }
                 }
-            },
+            }
         }
     }
 }
 
 /// Returns the answer to a question if it follows from that to another one.
-fn follows(question: &Condition, (asked, answer): &(Condition, bool)) -> Option<bool> {
+fn follows(
+    question: &Condition,
+    (asked, answer): &(Condition, bool),
+    disjoint: &DisjointClasses,
+) -> Option<bool> {
     match (question, asked) {
         _ if question == asked => Some(*answer),
+        (Condition::Member(one), Condition::Member(other)) if *answer => {
+            (disjoint.get(one)? == disjoint.get(other)?).then_some(false)
+        }
         // A field has one value.
         (
             Condition::Is(part, Relation::Among, values),
@@ -57,22 +72,31 @@ pub(crate) type Cases<T> = Vec<(Condition, T)>;
 
 /// Returns the cases of a decision. `None` if they are too many.
 pub(crate) fn cases<T: PartialEq>(decide: &impl Fn(&mut Oracle<'_>) -> T) -> Option<Cases<T>> {
-    explore(decide, &mut Vec::new(), &mut 0).filter(|cases| cases.len() <= CASES_MAX)
+    cases_among(&DisjointClasses::new(), decide)
+}
+
+/// Like [`cases`], but skips the combinations of classes that exclude each other.
+pub(crate) fn cases_among<T: PartialEq>(
+    disjoint: &DisjointClasses,
+    decide: &impl Fn(&mut Oracle<'_>) -> T,
+) -> Option<Cases<T>> {
+    explore(decide, disjoint, &mut Vec::new(), &mut 0).filter(|cases| cases.len() <= CASES_MAX)
 }
 
 fn explore<T: PartialEq>(
     decide: &impl Fn(&mut Oracle<'_>) -> T,
+    disjoint: &DisjointClasses,
     answers: &mut Vec<(Condition, bool)>,
     trials: &mut usize,
 ) -> Option<Cases<T>> {
     *trials += 1;
     let has_room = *trials <= TRIALS_MAX && answers.len() <= EXPRESSION_QUESTIONS_MAX;
-    let mut oracle = Oracle { answers, open: None };
+    let mut oracle = Oracle { answers, disjoint, open: None };
     let result = has_room.then(|| decide(&mut oracle))?;
     let Some(question) = oracle.open else { return Some(vec![(Condition::ALWAYS, result)]) };
     let mut with = |answer| {
         answers.push((question.clone(), answer));
-        let cases = explore(decide, answers, trials);
+        let cases = explore(decide, disjoint, answers, trials);
         answers.pop();
         cases
     };

@@ -22,8 +22,6 @@ pub const TRIALS_MAX: usize = 1024;
 /// The most tags of dnsmasq hosts, and of subscribers, that become classes. With more, each host
 /// gets its own options.
 pub const HOST_TAG_CLASSES_MAX: usize = 10;
-/// The most tags of subscribers that become classes if there are hosts, which would hide theirs.
-pub const HIDDEN_TAG_CLASSES_MAX: usize = 20;
 /// The most combinations of identifiers that one dnsmasq line may select.
 pub const COMBINATIONS_MAX: usize = 256;
 /// The most subscribers of a dnsmasq range whose class is reused on other links.

@@ -4,6 +4,7 @@
 //! requires together, such as a switch and a port.
 
 use super::tags::{Filter, Tags};
+use crate::cases::DisjointClasses;
 use crate::condition::{Field, Kind};
 use crate::limits::{CLASS_ADDRESSES_MAX, COMBINATIONS_MAX, HOST_TAG_CLASSES_MAX};
 use crate::names::relay_field;
@@ -88,18 +89,19 @@ struct Holders {
 }
 
 impl Subscribers {
-    /// Removes the classes of the subscribers' tags from `tags`, if they exceed `classes_max`.
+    /// Removes the classes of the subscribers' tags from `tags`, if they are too many.
     /// `of_hosts` are the tags that
     /// `dhcp-host` sets, and `filters` are those of all lines except `tag-if`.
     pub(super) fn extract<'f>(
         tags: &mut Tags,
-        (of_hosts, classes_max): (&BTreeSet<&String>, usize),
+        of_hosts: &BTreeSet<&String>,
         filters: impl Iterator<Item = (&'f FileLine, &'f Filter)>,
         report: &mut ImportReport,
     ) -> Subscribers {
         let mut exact = tags.take_identifiers();
         exact.retain(|tag, _| !of_hosts.contains(tag));
-        let mut own_tags = without_class(&exact, classes_max);
+        let mut own_tags = without_class(&exact);
+        tags.disjoint = disjoint(&exact);
         if own_tags.is_empty() {
             return Subscribers::default();
         }
@@ -179,7 +181,7 @@ pub(super) type IdentifierLines = BTreeMap<String, Vec<(FileLine, Identifier, Ve
 pub(super) type JoinedTags = BTreeMap<Vec<String>, Vec<String>>;
 
 /// Returns the tags that are too many, or too large, to become classes with an expression.
-fn without_class(exact: &IdentifierLines, classes_max: usize) -> BTreeSet<String> {
+fn without_class(exact: &IdentifierLines) -> BTreeSet<String> {
     let mut by_kind: BTreeMap<Identifier, BTreeSet<&String>> = BTreeMap::new();
     for (tag, lines) in exact {
         lines.iter().for_each(|(_, kind, _)| _ = by_kind.entry(*kind).or_default().insert(tag));
@@ -188,10 +190,26 @@ fn without_class(exact: &IdentifierLines, classes_max: usize) -> BTreeSet<String
     by_kind.sort_by_key(BTreeSet::len);
     let large = exact.iter().filter(|(_, lines)| lines.len() > CLASS_ADDRESSES_MAX);
     let mut chosen = BTreeSet::from_iter(large.map(|(tag, _)| tag.clone()));
-    while exact.len() - chosen.len() > classes_max {
+    while exact.len() - chosen.len() > HOST_TAG_CLASSES_MAX {
         chosen.extend(by_kind.pop().into_iter().flatten().cloned());
     }
     chosen
+}
+
+/// Returns the tags that compare one identifier, with values that no other tag has.
+fn disjoint(exact: &IdentifierLines) -> DisjointClasses {
+    let mut uses: BTreeMap<_, usize> = BTreeMap::new();
+    exact
+        .values()
+        .flatten()
+        .for_each(|(_, kind, value)| *uses.entry((kind, value)).or_default() += 1);
+    let groups = exact.iter().filter_map(|(tag, lines)| {
+        let (_, first, _) = lines.first()?;
+        let is_unique =
+            lines.iter().all(|(_, kind, value)| kind == first && uses[&(kind, value)] == 1);
+        is_unique.then(|| (tag.clone(), *first as usize))
+    });
+    groups.collect()
 }
 
 impl Holders {

@@ -8,7 +8,7 @@ use super::Importer;
 use super::options::{IMPLIED, NEXT_SERVER, Setting};
 use super::ranges::{LEASE_MIN, Range, RangeUse, ServerAddress, for_other_addresses};
 use super::tags::Filter;
-use crate::cases::{Cases, Oracle, cases};
+use crate::cases::{Cases, Oracle, cases_among};
 use crate::condition::Condition;
 use crate::network::{Pool, Subnet};
 use crate::options::{OptionSetting, written_by_server};
@@ -62,8 +62,18 @@ impl Importer<'_> {
         let mut subnet = Subnet::new(prefix, &ranges[0].place);
         let choices = self.choices(&for_other_addresses(ranges), prefix.pool_limits().0, &[]);
         let served = Condition::any(choices.iter().map(|choice| choice.clients.clone()));
-        let level = self.level(&choices);
+        let mut level = self.level(&choices);
         subnet.parameters = self.parameters(&level, global, &subnet.place);
+        // Where the subnet's values were left out, its pools inherit the global ones.
+        level.options.extend(
+            level
+                .too_many
+                .iter()
+                .filter_map(|code| Some((*code, global.options.get(code)?.clone()))),
+        );
+        if level.boot.is_empty() {
+            level.boot.clone_from(&global.boot);
+        }
         subnet.allocation = self.is_sequential.then_some("sequential");
         subnet.network = self.links.get(&prefix).cloned();
         let hosts = self.with_hosts.remove(&prefix).unwrap_or_default();
@@ -247,7 +257,7 @@ impl Importer<'_> {
             &choices
                 [choices[..last].iter().position(|it| oracle.holds(&it.clients)).unwrap_or(last)]
         }
-        let mut level = Level::default();
+        let (mut level, disjoint) = (Level::default(), &self.tags.disjoint);
         let codes = self.options.by_code.keys().copied().chain(IMPLIED);
         let is_sent = |code: &u8| {
             matches!(code, 58 | 59)
@@ -257,13 +267,16 @@ impl Importer<'_> {
             let decide = |oracle: &mut Oracle<'_>| {
                 self.options.value(code, &chosen(choices, oracle).setting, oracle)
             };
-            match (!self.hopeless.contains(&code)).then(|| cases(&decide)).flatten() {
+            match (!self.hopeless.contains(&code)).then(|| cases_among(disjoint, &decide)).flatten()
+            {
                 Some(cases) => drop(level.options.insert(code, cases)),
                 None => drop(level.too_many.insert(code)),
             }
         }
-        let boot = cases(&|it| self.options.boot_fields(&chosen(choices, it).setting, it));
-        let seconds = cases(&|it| chosen(choices, it).seconds);
+        let boot = cases_among(disjoint, &|oracle| {
+            self.options.boot_fields(&chosen(choices, oracle).setting, oracle)
+        });
+        let seconds = cases_among(disjoint, &|oracle| chosen(choices, oracle).seconds);
         level.too_many.extend(
             boot.is_none().then_some(67).into_iter().chain(seconds.is_none().then_some(51)),
         );

@@ -28,7 +28,6 @@ pub use ranges::ServerAddress;
 
 use crate::generated_classes::GeneratedClasses;
 use crate::leases::Leases;
-use crate::limits::{HIDDEN_TAG_CLASSES_MAX, HOST_TAG_CLASSES_MAX};
 use crate::network::{Class, Network};
 use crate::options::written_by_server;
 use crate::prefix::Prefix;
@@ -333,13 +332,10 @@ impl<'s> Importer<'s> {
     /// Finds the subscribers, and reserves the names of the remaining tags.
     fn subscribers(&mut self) -> Subscribers {
         let of_hosts = BTreeSet::from_iter(self.host_lines.iter().flat_map(HostLine::tags));
-        let classes_max =
-            if self.host_lines.is_empty() { HOST_TAG_CLASSES_MAX } else { HIDDEN_TAG_CLASSES_MAX };
         let ranges = self.ranges.iter().map(|range| (&range.place, &range.filter));
         let ignored = self.ignored.iter().map(|(place, filter)| (place, filter));
         let lines = self.options.filters().chain(ranges).chain(ignored);
-        let subscribers =
-            Subscribers::extract(&mut self.tags, (&of_hosts, classes_max), lines, &mut self.report);
+        let subscribers = Subscribers::extract(&mut self.tags, &of_hosts, lines, &mut self.report);
         self.tags.classes().for_each(|class| self.generated.reserve_name(&class.name));
         of_hosts.into_iter().for_each(|tag| self.generated.reserve_name(tag));
         subscribers

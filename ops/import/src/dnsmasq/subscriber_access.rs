@@ -103,8 +103,17 @@ impl Importer<'_> {
                 *counts.entry((*owner, link.clone())).or_default() += 1;
             }
         }
-        // The host of a device hides a subscriber's reservation, but not its classes.
-        let prefers_pools = has_devices && 2 * audiences.len() <= classes.room;
+        // Pools are exact if a subscriber's devices have hosts, or get addresses from other ranges.
+        let has_room = 2 * audiences.len() <= classes.room;
+        let own = BTreeSet::from_iter(
+            audiences.iter().filter_map(|(at, audience)| audience.owners().and(Some(*at))),
+        );
+        let shared = self
+            .ranges
+            .iter()
+            .enumerate()
+            .filter(|(at, range)| range.last.is_some() && !own.contains(at));
+        let with_pools = BTreeSet::from_iter(shared.map(|(_, range)| self.link_of(range.prefix)));
         let overlapping = overlapping(&self.ranges);
         for (position, audience) in audiences {
             let range = &self.ranges[position];
@@ -121,6 +130,7 @@ impl Importer<'_> {
             let is_alone = |owner: &usize| counts[&(*owner, link.clone())] == 1;
             let can_reserve = *condition == Condition::ALWAYS && owners.iter().all(is_alone);
             let is_single = range.last == Some(range.first) && !overlapping.contains(&position);
+            let prefers_pools = has_room && (has_devices || with_pools.contains(&link));
             let slot = match can_reserve && is_single && owners.len() == 1 && !prefers_pools {
                 true => None,
                 false => self.slot(&link, owners, condition, &place, &mut classes),

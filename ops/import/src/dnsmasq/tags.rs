@@ -4,6 +4,7 @@
 use super::filter_index::FilterIndex;
 use super::identities::{IdentifierLines, JoinedTags};
 use super::lines::Line;
+use crate::cases::DisjointClasses;
 use crate::condition::Condition;
 use crate::network::Class;
 use crate::report::{FileLine, ImportReport};
@@ -83,6 +84,7 @@ pub(super) struct Tags {
     pub(super) also_known: Vec<Condition>,
     pub(super) identifiers: IdentifierLines,
     pub(super) joined: JoinedTags,
+    pub(super) disjoint: DisjointClasses,
     /// All tags but those of ranges and interfaces.
     names: BTreeSet<String>,
     rule_index: FilterIndex,

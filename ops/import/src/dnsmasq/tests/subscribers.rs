@@ -124,7 +124,7 @@ fn differences_are_reported() {
     let own = "dhcp-range=tag:c2,10.0.1.1,10.0.1.1,255.255.0.0\n";
     for (line, weight) in [
         ("dhcp-range=tag:c1,10.0.1.2,10.0.1.2,255.255.0.0", None),
-        ("dhcp-range=tag:c1,10.0.1.2,10.0.1.2,255.255.0.0,5h", Some(Changed)),
+        ("dhcp-range=tag:c1,10.0.1.2,10.0.1.2,255.255.0.0,5h", None),
         ("dhcp-host=2:0:0:0:0:1,10.0.0.9", Some(Changed)),
         ("dhcp-option=tag:c1,tag:!m1,26,1400", Some(Missing)),
         ("tag-if=set:both,tag:c*,tag:m*", Some(Missing)),
@@ -151,7 +151,7 @@ fn a_lease_gets_the_line_of_its_reserved_address() {
 fn devices_with_a_host_keep_the_address_of_their_line() {
     let lines = "dhcp-circuitid=set:c#,flat#\ndhcp-range=tag:c#,@,@,255.255.0.0";
     let host = "dhcp-host=2:0:0:0:0:1,5m\n";
-    check_lines(&[host, &each(20, lines)], &["classes = [\"c19\"]", "![[key]]", EXACT]);
+    check_lines(&[host, &each(10, lines)], &["classes = [\"c9\"]", "![[key]]", EXACT]);
     check_lines(&[host, &each(90, lines)], &["classes = [\"subscriber-pool-90\"]", EXACT]);
     check_lines(&[host, &each(300, lines)], &["![[subnet.pool]]", "only its first matching host"]);
 }
@@ -183,4 +183,17 @@ fn bootp_clients_do_not_get_the_address_of_their_line() {
     let ignored =
         "match = 'not exists message-type and not member \"declared-hosts\"'\nignore = true";
     check_lines(&[&lines, "dhcp-host=2:0:0:0:0:1,10.0.0.9"], &["bootp = \"reserved\"", ignored]);
+}
+
+#[test]
+fn further_devices_keep_the_settings_of_the_shared_range() {
+    let lines = "dhcp-circuitid=set:c#,flat#\ndhcp-range=tag:c#,@,@,255.255.0.0,5h";
+    check_lines(&[SHARED, &each(90, lines)], &["classes = [\"subscriber-pool-90\"]", EXACT]);
+    check_lines(&[SHARED, &each(300, lines)], &["![[subnet.pool]]", "from another range"]);
+}
+
+#[test]
+fn a_few_lines_are_not_combined_with_each_other() {
+    let lines = each(10, "dhcp-circuitid=set:c#,flat#\ndhcp-option=tag:c#,encap:175,1#,a");
+    check_lines(&[SHARED, &lines], &["match = 'member \"c9\"'", "!and member", EXACT]);
 }
