@@ -14,6 +14,8 @@ use std::collections::{BTreeMap, BTreeSet};
 const MEMBERSHIP: &str = "This class is required by only some subnets or pools of a link, so its \
     settings were copied there, and their clients are no longer members. Expressions and options that \
     refer to the class do not match these clients. Move those settings into the subnets or pools.";
+const NOT_FORCED: &str = "In Kea, `always-send` in this required class also forced the value of the \
+    subnet or pool that overrides the option. To keep that, add `send = \"always\"` to that value.";
 const WHOLE_OPTION: &str = "A subnet or pool that requires this class also sets option 125, so the \
     class's sub-options were left out there. Add them to that subnet or pool.";
 
@@ -129,9 +131,16 @@ impl<L: Layer> LocalClasses<L> {
         let mut required = self.cases(names);
         let hidden =
             BTreeSet::from_iter(outer.iter().flat_map(|level| level.codes()).chain(level.codes()));
+        let forced = BTreeSet::from_iter(
+            outer.iter().flat_map(|level| level.forced()).chain(level.forced()),
+        );
         for case in &mut required {
-            if case.settings.extract(&|code| hidden.contains(code)).codes().contains(&(None, 125)) {
+            let dropped = case.settings.extract(&|code| hidden.contains(code));
+            if dropped.codes().contains(&(None, 125)) {
                 report.missing(&case.place, "option 125", WHOLE_OPTION);
+            }
+            for (_, code) in dropped.forced().difference(&forced) {
+                report.changed(&case.place, &format!("option {code}"), NOT_FORCED);
             }
         }
         let codes = BTreeSet::from_iter(required.iter().flat_map(|case| case.settings.codes()));

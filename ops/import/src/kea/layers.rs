@@ -41,6 +41,9 @@ pub(super) trait Layer: Clone + Default + PartialEq {
     /// Returns the options that it sets for all clients.
     fn codes(&self) -> BTreeSet<Code>;
 
+    /// Returns those of them that are sent even without a request.
+    fn forced(&self) -> BTreeSet<Code>;
+
     /// Removes some of these options, and returns a level that has only them.
     fn extract(&mut self, select: &dyn Fn(&Code) -> bool) -> Self;
 
@@ -112,6 +115,11 @@ impl Layer for Parameters {
         self.options.keys().map(|code| (None, u16::from(*code))).collect()
     }
 
+    fn forced(&self) -> BTreeSet<Code> {
+        let forced = self.options.iter().filter(|(_, option)| option.sending == Sending::Always);
+        forced.map(|(code, _)| (None, u16::from(*code))).collect()
+    }
+
     fn extract(&mut self, select: &dyn Fn(&Code) -> bool) -> Self {
         let options = self.options.extract_if(.., |code, _| select(&(None, u16::from(*code))));
         Parameters { options: options.collect(), ..Self::default() }
@@ -167,6 +175,10 @@ impl Layer for Parameters6 {
 
     fn codes(&self) -> BTreeSet<Code> {
         self.options.keys().collect()
+    }
+
+    fn forced(&self) -> BTreeSet<Code> {
+        self.options.clone().extract(|_, sending| sending == Sending::Always).keys().collect()
     }
 
     fn extract(&mut self, select: &dyn Fn(&Code) -> bool) -> Self {

@@ -115,3 +115,13 @@ fn subscribers_by_the_end_of_a_field_share_one_key() {
     let config = json!({"Dhcp4": {"client-classes": Value::from_iter(classes)}});
     check(&config.to_string(), &[r#""key":["subscriber=sw0299"]"#, EXACT]);
 }
+
+#[test]
+fn differences_between_the_subnets_of_a_network_are_reported() {
+    let class =
+        required("a", "member('ALL')", json!([{"code": 15, "data": "a", "always-send": true}]));
+    let own = json!({"require-client-classes": ["a"], "option-data": option(15, "own")});
+    check(&site(json!([class]), own), &["in this required class also forced"]);
+    let host = json!({"circuit-id": "'a'", "ip-address": "10.0.1.7", "boot-file-name": "a"});
+    check(&site(json!([]), json!({"reservations": [host]})), &["Further devices"]);
+}

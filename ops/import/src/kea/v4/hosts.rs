@@ -8,6 +8,7 @@ use crate::kea::Importer;
 use crate::kea::hosts::{NOW_EVERYWHERE, identifier};
 use crate::kea::object::{KeaObject, Scope};
 use crate::network::{Reservation, Subnet};
+use crate::parameters::Parameters;
 use crate::report::Weight::Missing;
 use ops_config::limits::EXPRESSION_RESERVATIONS_MAX;
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,6 +21,10 @@ const NO_IDENTIFIER: &str = "This host has no supported identifier. Use `leaseho
     add it by MAC address or client identifier. To identify it in another way, add a \
     [[subnet.reservation]] with a `match` expression.";
 
+const FURTHER_DEVICES: &str = "Further devices that match this reservation now get its options, boot \
+    fields and host name in every subnet of the shared network. In Kea, they got them only with an \
+    address from the reservation's own subnet.";
+
 impl Importer<'_> {
     pub(super) fn subnet_host4(
         &mut self,
@@ -28,6 +33,12 @@ impl Importer<'_> {
         subnet: &mut Subnet,
     ) {
         let host = Host { subnet: Some(subnet.prefix), ..self.host4(object, level) };
+        let of_line =
+            host.keys.iter().any(|(kind, _)| !matches!(kind, KeyKind::Mac | KeyKind::ClientId));
+        let has_more = host.parameters != Parameters::default() || host.host_name.is_some();
+        if level.is_divided && of_line && has_more && !host.addresses.is_empty() {
+            self.report_host(&host, FURTHER_DEVICES);
+        }
         match host.keys.is_empty() {
             true => self.reserve_by_expression(object, host, subnet),
             false => self.out.hosts.push(host),
