@@ -96,9 +96,7 @@ pub(crate) fn option(
             checked(&whole.value, whole.shape, Value::LEN_MAX, fields).map(|result| result.to_vec())
         }
         (_, Some(vendor)) => {
-            let table = vendor_table(constant, parts, vendor, fields);
-            let blocks = vendor.decode(&table)?;
-            blocks.iter().any(|(_, sub_options)| !sub_options.is_empty()).then_some(table)
+            without_empty_enterprises(vendor, vendor_table(constant, parts, vendor, fields))
         }
         (_, None) => Some(sub_options(constant, parts, fields)).filter(|table| !table.is_empty()),
     }
@@ -153,6 +151,20 @@ pub(crate) fn vendor_table(
     let computed: Vec<Vec<u8>> = parts.iter().filter_map(encode).collect();
     let values = std::iter::once(constant).chain(computed.iter().map(Vec::as_slice));
     vendor.merge(values).unwrap_or_else(|| constant.to_vec())
+}
+
+/// Removes the enterprises whose sub-options were all omitted. Returns `None` if none is left.
+pub(crate) fn without_empty_enterprises(vendor: VendorOption, table: Vec<u8>) -> Option<Vec<u8>> {
+    if vendor == VendorOption::V6 {
+        return (table.len() > size_of::<u32>()).then_some(table);
+    }
+    let mut rest = Vec::with_capacity(table.len());
+    for (enterprise, block) in VendorBlocks::decode(&table).ok()? {
+        if !block.is_empty() {
+            VendorBlocks::encode_block(enterprise, block, &mut rest)?;
+        }
+    }
+    (!rest.is_empty()).then_some(rest)
 }
 
 /// Returns the first label of a client's name, or `None` if it is empty or malformed.

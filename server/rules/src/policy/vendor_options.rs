@@ -37,12 +37,19 @@ pub(crate) fn merged<'a>(
 ) -> Option<Vec<u8>> {
     let mut tables = values.take_while(VendorValue::is_table);
     let tables = [tables.next()?, tables.next()?].into_iter().chain(tables);
-    let resolve = |table: VendorValue<'a>| match fields.filter(|_| !table.computed.is_empty()) {
-        Some(fields) => computed::vendor_table(table.data, table.computed, option, fields).into(),
-        None => table.data.into(),
+    let mut has_computed = false;
+    let resolve = |table: VendorValue<'a>| {
+        has_computed |= !table.computed.is_empty();
+        match fields.filter(|_| !table.computed.is_empty()) {
+            Some(fields) => {
+                computed::vendor_table(table.data, table.computed, option, fields).into()
+            }
+            None => table.data.into(),
+        }
     };
     let tables: Vec<Cow<'a, [u8]>> = tables.map(resolve).collect();
-    option.merge(tables.iter().map(|table| &**table))
+    let merged = option.merge(tables.iter().map(|table| &**table))?;
+    if has_computed { computed::without_empty_enterprises(option, merged) } else { Some(merged) }
 }
 
 #[cfg(test)]

@@ -141,6 +141,21 @@ fn computed_vendor_sub_options_merge_across_levels() {
 }
 
 #[test]
+fn an_enterprise_without_any_result_is_omitted() {
+    const OTHER: &[u8] = b"\0\0\0\x08\x03\x01\x01a";
+    let mut settings = Settings { merges_vendor_options: true, ..settings() };
+    let table = |constant: &[u8]| OptionValue {
+        merges: true,
+        ..computed(125, constant, &[sub_option(Some(9), 1)])
+    };
+    settings.subnets[0].options = vec![table(&[OTHER, b"\0\0\0\x09\0"].concat())];
+    assert_eq!(offer(&settings, None).option(125), Some(OTHER));
+    settings.subnets[0].options = vec![table(b"\0\0\0\x09\0")];
+    settings.options = vec![OptionValue { merges: true, ..constant_option(125, OTHER) }];
+    assert_eq!(offer(&settings, None).option(125), Some(OTHER));
+}
+
+#[test]
 fn dhcpv6_options_and_sub_options_are_computed() {
     let mut fixture = Fixture6::with(|settings| {
         let option = |code, constant: &[u8], part| OptionValue6 {
