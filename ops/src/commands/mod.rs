@@ -105,7 +105,7 @@ enum Command {
     /// Convert another DHCP server's configuration and leases
     #[command(subcommand)]
     Import(import::Command),
-    /// Compare Leasehold's replies with a packet capture of another DHCP server
+    /// Compare replies with a packet capture of another DHCP server
     Replay(replay::Arguments),
     /// Send leasequeries to DHCP servers
     Leasequery(Box<leasequery::Arguments>),
