@@ -142,7 +142,7 @@ fn keys_and_computed_values_are_refused_until_the_upgrade_is_complete() -> Resul
         class("exists fqdn.hostname"),
         "[[key]]\nname = 'k'\nvalue = 'hops'".to_owned(),
         "[boot]\nfile = { compute = 'file' }".to_owned(),
-        "[options]\ntftp-server-name = { compute = 'sname' }".to_owned(),
+        "[[class]]\nname = 'a'\noptions.tftp-server-name = { compute = 'sname' }".to_owned(),
         "[options6]\nbootfile-url = { compute = 'relay.circuit-id' }".to_owned(),
         "[clients.dns]\nname = { compute = 'relay.circuit-id' }".to_owned(),
     ];

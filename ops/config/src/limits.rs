@@ -16,13 +16,13 @@ pub const EXPRESSION_QUESTIONS_MAX: usize = 256;
 /// The most comparisons in the expressions of all classes together.
 pub const CLASS_QUESTIONS_MAX: usize = 4096;
 /// The maximum number of `[[key]]` sections.
-pub const KEYS_MAX: usize = KeyDefinition::COUNT_MAX;
+pub const KEYS_MAX: usize = 8;
 /// The longest name of a key in octets.
 pub const KEY_NAME_LEN_MAX: usize = 32;
 /// The maximum number of operations in one value.
-pub const VALUE_OPERATIONS_MAX: usize = Value::OPERATIONS_MAX;
+pub const VALUE_OPERATIONS_MAX: usize = 64;
 /// The maximum number of intermediate results of a value that wait for a later operation.
-pub const VALUE_DEPTH_MAX: usize = Value::DEPTH_MAX;
+pub const VALUE_DEPTH_MAX: usize = 8;
 /// The most reservations by expression in one subnet. Every message from its link is compared with
 /// each of them.
 pub const EXPRESSION_RESERVATIONS_MAX: usize = 64;
@@ -40,3 +40,9 @@ pub const LIFETIME_DAYS_MAX: u32 = 3650;
 pub const OPTION6_LEN_MAX: usize = 1024;
 /// The most reserved prefixes of one host.
 pub const HOST_PREFIXES_MAX: usize = 16;
+
+const _: () = assert!(
+    KEYS_MAX <= KeyDefinition::COUNT_MAX
+        && VALUE_OPERATIONS_MAX <= Value::OPERATIONS_MAX
+        && VALUE_DEPTH_MAX <= Value::DEPTH_MAX
+);

@@ -1,3 +1,5 @@
+//! Values in tests: their results, their mistakes, and the examples of their page.
+
 use super::*;
 
 const VALUES_PAGE: &str = include_str!("../../../../../docs/reference/values.md");
