@@ -5,6 +5,7 @@ use super::options::{Carrier, OptionNames, Widths};
 use super::scope::{Guarded, Values};
 use super::variables::{FIXED_HOST, HOST, HOST_NAME, references, substitute};
 use crate::cases::{Cases, Oracle, cases};
+use crate::condition::Condition;
 use crate::limits::VARIABLES_MAX;
 use crate::options::{OptionData, OptionSetting, Sending, SubOptions, decode_sub_options};
 use crate::parameters::Parameters;
@@ -139,8 +140,32 @@ impl Composition {
                 sending: if is_forced { Sending::Always } else { Sending::Usual },
             })
         });
-        found.filter(|_| !has_failed.get())
+        found.filter(|_| !has_failed.get()).map(without_leaks)
     }
+}
+
+/// Makes the cases mutually exclusive if a later one would affect the clients of an earlier one. The
+/// server combines the sub-options of option 125, and `send = "always"`, of all that match.
+fn without_leaks(mut cases: Cases<Option<OptionSetting>>) -> Cases<Option<OptionSetting>> {
+    let codes = |(_, setting): &(Condition, Option<OptionSetting>)| {
+        let OptionData::Enterprises(spaces) = &setting.as_ref()?.data else { return None };
+        let each =
+            spaces.iter().flat_map(|(number, space)| space.keys().map(|code| (*number, *code)));
+        Some(each.collect::<BTreeSet<_>>())
+    };
+    let sets: Vec<_> = cases.iter().filter_map(codes).collect();
+    let sendings = cases.iter().filter_map(|(_, setting)| Some(setting.as_ref()?.sending));
+    let adds_always =
+        sendings.skip_while(|own| *own == Sending::Always).any(|own| own == Sending::Always);
+    if adds_always || sets.windows(2).any(|pair| !pair[1].is_subset(&pair[0])) {
+        let mut none_before = Condition::ALWAYS;
+        for (condition, _) in &mut cases {
+            let own = std::mem::replace(condition, Condition::NEVER);
+            *condition = none_before.clone().and(own.clone());
+            none_before = none_before.and(own.not());
+        }
+    }
+    cases
 }
 
 /// The steps for one kind of client.

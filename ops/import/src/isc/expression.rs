@@ -12,13 +12,16 @@ use super::operand::{Answer, Operand, call, hardware, is_nonempty, unsupported};
 use super::options::{AGENT, DHCP, DHCP6, OptionNames};
 use super::pattern;
 use super::variables::{HOST, Variables, reference, references};
-use crate::condition::{Condition, Field, Kind};
+use crate::condition::{Condition, Kind};
 use crate::limits::DEPTH_MAX;
 use crate::names::relay_field;
 use crate::options::{Definitions, written_by_server};
 use crate::term::Term;
 use ops_config::limits::EXPRESSION_QUESTIONS_MAX;
+use server_wire::v6::OptionCode;
 
+const READS_REPLY: &str = "In the value of a DHCPv6 option, dhcpd's `option` reads the reply, not \
+    the client's message. Check what clients received.";
 const TOO_COMPLEX: &str = "The condition is too complex for a single expression.";
 
 /// The time at which dhcpd evaluates an expression.
@@ -43,6 +46,8 @@ pub(super) struct ExpressionReader<'t> {
     moment: Moment,
     depth: usize,
     caveat: Option<&'static str>,
+    /// True in the arguments of `v6relay`.
+    is_in_relay: bool,
 }
 
 /// The result of a condition in dhcpd. An `and` whose first part is false has none, and neither has
@@ -83,7 +88,16 @@ impl Importer<'_> {
     ) -> ExpressionReader<'t> {
         let (names, definitions, variables) =
             (&self.names, &self.network.definitions, &self.variables);
-        ExpressionReader { tokens, names, definitions, variables, moment, depth: 0, caveat: None }
+        ExpressionReader {
+            tokens,
+            names,
+            definitions,
+            variables,
+            moment,
+            depth: 0,
+            caveat: None,
+            is_in_relay: false,
+        }
     }
 }
 
@@ -114,22 +128,12 @@ impl ExpressionReader<'_> {
 
     /// Parses a value that consists of octets.
     pub(super) fn data(self) -> Answer<Term> {
-        let (is_ipv6, moment) = (self.names.is_ipv6, self.moment);
+        let is_ipv6 = self.names.is_ipv6;
         let value = self.operand()?.data()?;
-        if let Some(name) = references(&value).first().filter(|_| is_ipv6) {
-            return Err(format!("`{name}` cannot be imported here for DHCPv6."));
+        match references(&value).first().filter(|_| is_ipv6) {
+            Some(name) => Err(format!("`{name}` cannot be imported here for DHCPv6.")),
+            None => Ok(value),
         }
-        // The client's DUID is copied into the reply.
-        let is_of_reply =
-            |field: &Field| field.name.starts_with("option6.") && field.name != "option6.client-id";
-        if moment == Moment::Option && !value.reads_only(&|field| !is_of_reply(field)) {
-            return Err(
-                "In the value of a DHCPv6 option, dhcpd's `option` reads the reply, not the \
-                client's message. Check what clients received."
-                    .to_owned(),
-            );
-        }
-        Ok(value)
     }
 
     fn expression(&mut self) -> Answer<Expression> {
@@ -263,18 +267,27 @@ impl ExpressionReader<'_> {
                 }
                 return Ok(Operand::Literal(octets));
             }
+            // `dhcpd -6` runs the global statements in the scope that options see.
+            _ if self.names.is_ipv6
+                && self.moment == Moment::Option
+                && self.variables.is_global(word) =>
+            {
+                return self.variables.read(word, Moment::Parameter);
+            }
             _ => return self.variables.read(word, self.moment),
         }))
     }
 
     fn function(&mut self, name: &str) -> Answer<Operand> {
-        let mut arguments = Vec::new();
+        let (mut arguments, was_in_relay) = (Vec::new(), self.is_in_relay);
+        self.is_in_relay |= name == "v6relay";
         loop {
             let Expression::Value(argument) = self.expression()? else {
                 return Err(format!("The arguments of `{name}` must be values, not conditions."));
             };
             arguments.push(argument);
             if self.takes_sign(')') {
+                self.is_in_relay = was_in_relay;
                 return call(name, arguments);
             }
             self.need(',')?;
@@ -292,6 +305,11 @@ impl ExpressionReader<'_> {
         if let (DHCP6, true, Ok(code)) =
             (&known.space[..], self.names.is_ipv6, known.code.try_into())
         {
+            // The client's DUID is copied into the reply.
+            if self.moment == Moment::Option && !self.is_in_relay && code != OptionCode::CLIENT_ID.0
+            {
+                return Err(READS_REPLY.to_owned());
+            }
             return Ok(Term::Field(crate::v6::options::field("option6", code)));
         }
         let field = match (&known.space[..], u8::try_from(known.code)) {

@@ -9,7 +9,7 @@ use super::scope::{GLOBAL, Step};
 use crate::condition::Condition;
 use crate::keys::KeyId;
 use crate::limits::{CASES_MAX, KEPT_CLASSES_MAX};
-use crate::network::Subnet;
+use crate::network::{Class, Subnet};
 use crate::subscribers::differences::Moved;
 use crate::subscribers::{Candidate, PoolUse, Subscriber, Uses, fold};
 use ops_config::limits::{CLASS_QUESTIONS_MAX, CLASSES_MAX};
@@ -144,7 +144,12 @@ impl Importer<'_> {
                 condition: condition.unwrap_or(&Condition::Nobody),
             }
         });
+        let for_unknown = self.take_classes_for_unknown();
         let mut pools = Subnet::pool_uses(&mut self.network.subnets);
+        for (position, class) in &for_unknown {
+            *pools[*position].classes =
+                class.condition.members().into_iter().map(str::to_owned).collect();
+        }
         for (position, (subnet, (_, blocks))) in
             self.ipv6.subnets.iter_mut().zip(&self.subnet_blocks).enumerate()
         {
@@ -162,7 +167,34 @@ impl Importer<'_> {
         let keys = (&mut self.network.keys, self.names.is_ipv6);
         let subscribers = fold(&Vec::from_iter(candidates), uses, keys, &mut self.generated);
         self.generated.last = last;
+        let taken: BTreeSet<&usize> = subscribers.iter().flat_map(|one| &one.pools).collect();
+        let mut pools = Subnet::pool_uses(&mut self.network.subnets);
+        for (position, class) in for_unknown.into_iter().filter(|(at, _)| !taken.contains(at)) {
+            *pools[position].classes = vec![class.name.clone()];
+            self.generated.last.push(class);
+        }
         subscribers
+    }
+
+    /// Removes the generated classes that admit one class's unknown clients to one pool of a single
+    /// address, and returns each with the position of that pool. A subscriber's host reserves the
+    /// address for the same clients, because a known client has a host of its own.
+    fn take_classes_for_unknown(&mut self) -> Vec<(usize, Class)> {
+        let mut only_use: BTreeMap<String, Option<usize>> = BTreeMap::new();
+        for (position, pool) in Subnet::pool_uses(&mut self.network.subnets).iter().enumerate() {
+            for name in pool.classes.iter() {
+                let own = pool.single_in.map(|_| position);
+                only_use.entry(name.clone()).and_modify(|known| *known = None).or_insert(own);
+            }
+        }
+        let position = |class: &Class| match &class.condition {
+            Condition::All(row) if matches!(&row[..], [Condition::Member(_), last] if *last == Condition::Known.not()) => {
+                only_use.get(&class.name).copied()?
+            }
+            _ => None,
+        };
+        let taken = self.generated.last.extract_if(.., |class| position(class).is_some());
+        taken.filter_map(|class| Some((position(&class)?, class))).collect()
     }
 
     /// Removes the pools with these positions among all pools.

@@ -133,6 +133,10 @@ impl Variables {
         all
     }
 
+    pub(super) fn is_global(&self, name: &str) -> bool {
+        self.global.contains(name)
+    }
+
     pub(super) fn is_assigned(&self, name: &str) -> bool {
         self.assignments.contains_key(&name.to_ascii_lowercase())
     }

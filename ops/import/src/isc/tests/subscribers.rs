@@ -147,3 +147,17 @@ fn limits_of_classes_become_a_limit_per_key() {
     });
     check(&classes, &[limit, &limit.replace('2', "1"), EVERYTHING]);
 }
+
+#[test]
+fn pool_for_the_unknown_clients_of_a_subscriber_becomes_a_host() {
+    let own = r#"class "own" { match if exists user-class; }
+        pool { range 10.0.2.1; allow members of "own"; deny known-clients; }"#;
+    check(
+        &subnet(&format!("{own} {}", own_pools("", "deny known-clients;"))),
+        &[
+            r#""address":["10.0.1.7"]"#,
+            "match = 'member \"own\" and not member \"declared-hosts\"'",
+            "range = \"10.0.2.1\"\nclasses = [\"pool-2\"]",
+        ],
+    );
+}

@@ -207,6 +207,8 @@ fn forced_option_of_a_host_is_not_copied_from_another_subnet() {
 #[test]
 fn quirks_of_dhcpd_are_reported() {
     check(r#"filename = binary-to-ascii(10, 32, "", suffix(hardware, 4));"#, &["leading zero"]);
+    let variable = "set url = option dhcp6.user-class; option dhcp6.bootfile-url = url;";
+    check_pieces(dhcpd(None, variable, ["", ""]), &[r#"compute = "option6.user-class""#]);
     let reply = "option dhcp6.bootfile-url = option dhcp6.user-class;";
     check_pieces(dhcpd(None, reply, ["", ""]), &["reads the reply", "!compute ="]);
 }
@@ -219,6 +221,12 @@ fn option_125_can_have_a_space_of_its_own() {
     check(
         &format!("{spaces} if exists user-class {{ option o.padding 01:01:01; }}"),
         &["[[when]]", r#"42623 = { url = "u" }"#, r#"0 = { 1 = "0x01" }"#, "!\n[options]", EXACT],
+    );
+    let branches =
+        r#"option i.mode code 2 = text; if exists user-class { } else { option i.mode "m"; }"#;
+    check(
+        &format!("{spaces} {branches}"),
+        &["match = \"not exists option.user-class\"", "!\n[options]"],
     );
     check(spaces, &[r#"42623 = { url = "u" }"#, "Now they do."]);
 }
