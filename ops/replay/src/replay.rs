@@ -10,6 +10,7 @@ use crate::links::Links;
 use crate::report::{Example, LeaseCounts, OldServer, Report, Verdict, time_text};
 use crate::server::Server;
 use crate::silences::Silences;
+use crate::v4::relay_data;
 use replication_ledger::{LedgerTable, Refusal, Settings, Timestamp};
 use std::collections::BTreeMap;
 use std::io::Read;
@@ -34,6 +35,8 @@ pub struct Replay<T> {
     pub(crate) silences: Silences,
     pub(crate) hosts: u64,
     pub(crate) leases: LeaseCounts,
+    /// True if DHCPv4 replies can depend on giaddr or option 82. It is known once the replay runs.
+    pub(crate) uses_relay_data: bool,
     replies_by_server: BTreeMap<IpAddr, u64>,
 }
 
@@ -58,6 +61,7 @@ impl<T: LedgerTable> Replay<T> {
             silences: Silences::default(),
             hosts: 0,
             leases: LeaseCounts::default(),
+            uses_relay_data: false,
             replies_by_server: BTreeMap::new(),
         })
     }
@@ -67,6 +71,8 @@ impl<T: LedgerTable> Replay<T> {
     /// # Errors
     /// The capture is unreadable or damaged. A file that merely ends early is not an error.
     pub fn run(mut self, mut capture: Capture<impl Read>) -> Result<Report, CaptureError> {
+        let ledger = &self.server.ledger;
+        self.uses_relay_data = relay_data::is_used(ledger.settings(), ledger.table.hosts());
         let mut exchanges = Exchanges::default();
         loop {
             let datagram = capture.next_datagram()?;

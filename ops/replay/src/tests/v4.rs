@@ -124,13 +124,17 @@ fn renewals_of_leases_from_before_the_capture_are_compared() {
     assert_eq!((report.verdict, report.leases.inferred), (Verdict::Match, 2));
     let wrong = NETWORK.replace(r#"["10.0.0.1"]"#, r#"["10.0.0.2"]"#);
     assert_groups(&replay(&wrong, &file), &["option: routers (3) (2)"], &[]);
-    // The class might set the router, if only the client's line were known.
-    let class = "[[class]]\nname = 'x'\nmatch = 'chaddr = 02:00:00:00:00:09'\n";
-    assert_groups(
-        &replay(&format!("{class}{wrong}"), &file),
-        &[],
-        &["no_relay_data: routers (3) (2)"],
-    );
+    let class = |test| format!("[[class]]\nname = 'x'\nmatch = '{test}'\n{wrong}");
+    let of_device = class("chaddr = 02:00:00:00:00:09");
+    assert_groups(&replay(&of_device, &file), &["option: routers (3) (2)"], &[]);
+    // These might set the right router, if only the client's line were known.
+    for network in [
+        class("exists relay.circuit-id"),
+        format!("[[when]]\nmatch = 'giaddr = 10.0.0.1'\nboot.file = 'a'\n{wrong}"),
+        NETWORK.replace(r#"["10.0.0.1"]"#, "{ compute = 'giaddr' }"),
+    ] {
+        assert_groups(&replay(&network, &file), &[], &["no_relay_data: routers (3) (2)"]);
+    }
 }
 
 #[test]

@@ -207,8 +207,7 @@ impl<T: LedgerTable> Replay<T> {
 
     fn may_depend_on_relay_data(&self, place: &Place) -> bool {
         let globals = self.server.ledger.table.globals();
-        let has_rules = !globals.settings.classes.is_empty() || !globals.settings.keys.is_empty();
-        place.is_reserved || !globals.vpns.is_empty() || has_rules && !place.is_unconfigured()
+        !globals.vpns.is_empty() || self.uses_relay_data && !place.is_unconfigured()
     }
 }
 

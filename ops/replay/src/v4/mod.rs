@@ -5,6 +5,7 @@ mod delivery;
 mod leasequery;
 mod leases;
 mod options;
+pub(crate) mod relay_data;
 
 use crate::cause::{Cause, Difference, NO_REPLY};
 use crate::exchanges::Exchange;

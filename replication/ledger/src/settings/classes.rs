@@ -265,7 +265,7 @@ impl Condition {
     }
 
     /// Returns the fields that the condition uses.
-    pub(crate) fn fields(&self) -> impl Iterator<Item = Field> {
+    pub fn fields(&self) -> impl Iterator<Item = Field> {
         self.steps.iter().flat_map(|step| {
             let tested = match &step.question {
                 Question::Value(part, _) => Some(part.field),
