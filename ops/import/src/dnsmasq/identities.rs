@@ -193,6 +193,20 @@ fn without_class(exact: &IdentifierLines) -> BTreeSet<String> {
     while exact.len() - chosen.len() > HOST_TAG_CLASSES_MAX {
         chosen.extend(by_kind.pop().into_iter().flatten().cloned());
     }
+    // Subscribers' tags are usually numbered. A few others keep their classes, which no host hides.
+    let mut by_stem: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    for tag in chosen.iter().filter(|tag| exact[*tag].len() <= CLASS_ADDRESSES_MAX) {
+        by_stem
+            .entry(tag.replace(|sign: char| sign.is_ascii_digit(), ""))
+            .or_default()
+            .push(tag.clone());
+    }
+    let rare = Vec::from_iter(
+        by_stem.into_values().filter(|tags| tags.len() <= HOST_TAG_CLASSES_MAX).flatten(),
+    );
+    if exact.len() - chosen.len() + rare.len() <= HOST_TAG_CLASSES_MAX {
+        rare.iter().for_each(|tag| _ = chosen.remove(tag));
+    }
     chosen
 }
 

@@ -66,9 +66,12 @@ impl Importer<'_> {
         let with_pools = BTreeSet::from_iter(
             ranges.iter().filter(is_pool).map(|range| self.link_of(range.prefix)),
         );
-        let mut entries = Vec::new();
+        let (mut entries, lacking) = (Vec::new(), self.lacking_tags(subscribers));
         for (subscriber, access) in subscribers.all.iter().zip(access) {
             let (mut host, had) = self.bare_host(subscriber, subscribers, access.classes);
+            let had = had.map(|tags| {
+                Vec::from_iter(tags.into_iter().chain(lacking.iter().map(String::as_str)))
+            });
             let had = had.each_ref().map(Vec::as_slice);
             let (usual, exceptions) = self.in_any_range(&host, had, comparison);
             let mut by_link = BTreeMap::from_iter(exceptions.into_iter().map(|(prefix, own)| {
@@ -140,6 +143,23 @@ impl Importer<'_> {
         let conditional = entries.iter().filter(|(.., own)| !own.when.is_empty());
         for (_, host, _) in conditional.filter(|_| has_host_settings || shapes.len() > 1) {
             self.report.changed(&host.place, &format!("host {}", host.name), CONDITIONAL);
+        }
+    }
+
+    /// Returns the tags of `dhcp-host`, each after a `!`. A client that uses a subscriber's host has
+    /// none of them, so its settings need no class to test them. If a line combines them with a
+    /// subscriber's tag, only such a class can carry it over.
+    fn lacking_tags(&self, subscribers: &Subscribers) -> Vec<String> {
+        let own = self.tags.of_hosts().filter(|tag| !subscribers.groups.contains_key(*tag));
+        let own = BTreeSet::from_iter(own.map(str::to_owned));
+        let derived = self.tags.with_derived(own.clone());
+        let mut filters =
+            self.options.filters().map(|(_, filter)| filter).chain(self.tags.rule_filters());
+        match filters
+            .any(|filter| filter.mentions(&derived) && filter.mentions(&subscribers.dependent))
+        {
+            true => Vec::new(),
+            false => own.iter().map(|tag| format!("!{tag}")).collect(),
         }
     }
 

@@ -125,6 +125,12 @@ impl Tags {
         Condition::any(self.also_known.iter().cloned().chain([Condition::Known]))
     }
 
+    /// Returns the tags that a client has only through a host.
+    pub(super) fn of_hosts(&self) -> impl Iterator<Item = &str> {
+        let assigned = self.classes.iter().filter(|(_, (_, conditions))| conditions.is_empty());
+        assigned.map(|(tag, _)| tag.as_str()).chain(self.also_known.is_empty().then_some("known"))
+    }
+
     /// Completes the tags after the last line. `of_hosts` are those that get no class.
     pub(super) fn finish(&mut self, of_hosts: &BTreeSet<String>) {
         self.names = self.set_by_lines().map(str::to_owned).chain(of_hosts.clone()).collect();
@@ -207,7 +213,7 @@ impl Tags {
         Ok(())
     }
 
-    /// Returns the tags of clients that also have these.
+    /// Returns the tags of clients that also have these, and lack those after a `!`.
     pub(super) fn view<'t>(&'t self, had: impl IntoIterator<Item = &'t str>) -> TagView<'t> {
         self.view_with(had, |_| {})
     }
@@ -218,7 +224,11 @@ impl Tags {
         had: impl IntoIterator<Item = &'t str>,
         mut too_large: impl FnMut(&FileLine),
     ) -> TagView<'t> {
-        let derived = had.into_iter().map(|tag| (tag, Condition::ALWAYS)).collect();
+        let certainty = |tag: &'t str| match tag.strip_prefix('!') {
+            Some(lacking) => (lacking, Condition::NEVER),
+            None => (tag, Condition::ALWAYS),
+        };
+        let derived = had.into_iter().map(certainty).collect();
         let mut view = TagView { tags: self, derived };
         let mut pending = self.rule_index.select(view.local());
         while let Some(position) = pending.pop_first() {

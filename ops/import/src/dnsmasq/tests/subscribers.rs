@@ -197,3 +197,23 @@ fn a_few_lines_are_not_combined_with_each_other() {
     let lines = each(10, "dhcp-circuitid=set:c#,flat#\ndhcp-option=tag:c#,encap:175,1#,a");
     check_lines(&[SHARED, &lines], &["match = 'member \"c9\"'", "!and member", EXACT]);
 }
+
+#[test]
+fn the_tags_of_hosts_need_no_class_for_each_subscriber() {
+    let lines = each(300, "dhcp-circuitid=set:c#,flat#\ndhcp-option=tag:c#,42,@");
+    let known = "dhcp-host=2:0:0:0:0:1,set:desk\ndhcp-option=tag:known,42,10.0.0.2\ndhcp-option=tag:desk,42,10.0.0.3\n";
+    let host = r#"flat299"],"options":{"ntp-servers":["10.0.3.100"]}}"#;
+    check_lines(&[SHARED, &lines, known], &[host, "!NOT CARRIED OVER"]);
+    let both = "dhcp-option=tag:known,tag:c1,26,1400";
+    check_lines(
+        &[SHARED, &each(30, "dhcp-circuitid=set:c#,flat#"), known, both],
+        &["interface-mtu = 1400"],
+    );
+}
+
+#[test]
+fn an_ordinary_tag_keeps_its_class() {
+    let lines = each(30, "dhcp-circuitid=set:c#,flat#\ndhcp-option=tag:c#,42,@");
+    let office = "dhcp-circuitid=set:office,eth0\ndhcp-option=tag:office,26,1400";
+    check_lines(&[SHARED, &lines, office], &["match = 'relay.circuit-id = \"eth0\"'", EXACT]);
+}
