@@ -19,6 +19,7 @@ fn are_disjoint(one: &Condition, other: &Condition) -> bool {
         (Not(inner), Is(part, ..)) | (Is(part, ..), Not(inner)) => {
             matches!(&**inner, Exists(field) if *field == part.field)
         }
+        _ if have_different_values(one, other) => true,
         (Is(part, relation, values), Is(other_part, other_relation, other_values)) => {
             let is_anchored = |relation| matches!(relation, Relation::Among | Relation::StartsWith);
             if (&part.field, part.start) != (&other_part.field, other_part.start)
@@ -38,12 +39,14 @@ fn are_disjoint(one: &Condition, other: &Condition) -> bool {
             let taken: BTreeSet<Vec<u8>> = values.iter().map(compared).collect();
             !other_values.iter().any(|value| taken.contains(&compared(value)))
         }
-        (Condition::Value(_), Condition::Value(_)) => {
-            one.equality().zip(other.equality()).is_some_and(|((term, values), (same, others))| {
-                let taken: BTreeSet<Vec<u8>> = values.into_iter().collect();
-                term == same && !others.iter().any(|value| taken.contains(value))
-            })
-        }
         _ => false,
     }
+}
+
+/// True if both compare the same value, and have no constant in common.
+fn have_different_values(one: &Condition, other: &Condition) -> bool {
+    one.equality().zip(other.equality()).is_some_and(|((term, values), (same, others))| {
+        let taken: BTreeSet<Vec<u8>> = values.into_iter().collect();
+        term == same && !others.iter().any(|value| taken.contains(value))
+    })
 }

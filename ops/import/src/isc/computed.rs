@@ -60,6 +60,7 @@ impl Importer<'_> {
         visit(statements, &mut |statement| {
             if statement.tokens.windows(5).any(is_affected) && !self.variables.only_logs(statement)
             {
+                let statement = super::switch::without_labels(statement);
                 self.report.changed(&statement.place, &statement.shown(), LEADING_ZERO);
             }
         });

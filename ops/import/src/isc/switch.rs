@@ -31,7 +31,7 @@ pub(super) fn labels<'s, 't>(tokens: &'s [Token<'t>]) -> (Vec<Label<'s, 't>>, us
     (labels, tokens.len() - rest.len())
 }
 
-fn without_labels<'t>(statement: &Statement<'t>) -> Statement<'t> {
+pub(super) fn without_labels<'t>(statement: &Statement<'t>) -> Statement<'t> {
     let len = labels(&statement.tokens).1;
     let mut lexer = Lexer::new(statement.source.as_bytes());
     (0..len).for_each(|_| drop(lexer.next()));

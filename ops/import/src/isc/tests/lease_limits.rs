@@ -127,6 +127,8 @@ fn limits_of_overlapping_classes_are_reported() {
              class \"b\" {{ match if {other}; lease limit 2; }}"
         )
     };
+    let port = |number| format!("suffix(option agent.circuit-id, 2) = \"0{number}\"");
+    check_exact(&classes(&port(1), &port(2)), &["addresses = 1", "addresses = 2"]);
     let prefix = "substring(option user-class, 0, 2) = \"ab\"";
     for other in ["exists host-name", "option user-class = \"abc\"", "option user-class ~~ \"^A\""]
     {

@@ -194,6 +194,16 @@ fn request_list_forces_options() {
 }
 
 #[test]
+fn option_forced_in_one_branch_is_not_forced_in_the_other() {
+    check(
+        "option interface-mtu 1480; if exists user-class { } else { option dhcp-parameter-request-list 26; }",
+        &[
+            "match = \"not exists option.user-class\"\noptions = { interface-mtu = { send = \"always\"",
+        ],
+    );
+}
+
+#[test]
 fn forced_option_of_a_host_is_not_copied_from_another_subnet() {
     check(
         &format!(
