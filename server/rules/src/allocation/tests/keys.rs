@@ -1,11 +1,11 @@
 //! Hosts, reservations and limits by named key, for each kind of lease.
 
-use super::site::{Client, Kind, Site, client, for_each_kind_in};
+use super::site::{Client, Kind, Policy, Site, client, for_each_kind_in};
 use crate::fixture::{Ask, OUR_ID, Seen, at, ip};
 use crate::v6::fixture::lease;
 use crate::{DropReason, NetworkIndex, host_of_lease};
 use replication_ledger::*;
-use server_wire::MessageType::Ack;
+use server_wire::MessageType::{self, Ack};
 
 /// Returns the key "modem", which is the first octet of the remote ID.
 fn modem() -> KeyDefinition {
@@ -121,12 +121,48 @@ fn a_lease_cannot_be_carried_to_a_subscriber_that_is_at_its_limit() {
         let moved = site.obtain(client(2, 2, "b")).expect("a lease");
         assert_eq!(site.obtain(client(2, 2, "a")), Err("key_limit"));
         if site.kind == Kind::Ipv4 {
-            let reboot = client(2, 2, "a").ask4(Ask::init_reboot(2, moved.ip));
-            assert_eq!(site.fixture.cluster.serve(&reboot).err(), Some(DropReason::KeyLimit));
+            for ask in [Ask::init_reboot(2, moved.ip), Ask::rebinding(2, moved.ip)] {
+                let refusal = site.fixture.cluster.serve(&client(2, 2, "a").ask4(ask)).err();
+                assert_eq!(refusal, Some(DropReason::KeyLimit));
+            }
+        } else {
+            let binding = site.fixture.cluster.table.binding(moved).expect("a binding");
+            let leases = [binding.ipv6().expect("IPv6").prefix];
+            let solicit = client(2, 2, "a").solicit(site.kind);
+            let rebind = solicit.then(server_wire::v6::MessageType::REBIND, &leases);
+            assert_eq!(site.fixture.serve(&rebind).err(), Some(DropReason::KeyLimit));
         }
         assert!(site.obtain(client(2, 2, "c")).is_ok());
         assert!(site.obtain(client(3, 3, "b")).is_ok(), "the lease no longer counts there");
     });
+}
+
+#[test]
+fn a_released_address_cannot_be_requested_back_beyond_any_limit() {
+    let of_class = Policy { per_class: Some(1), ..Policy::default() };
+    let of_line = Policy { per_line: Some(1), ..Policy::default() };
+    for (policy, reason) in [
+        (Policy::default(), DropReason::KeyLimit),
+        (of_class, DropReason::ClassLimit),
+        (of_line, DropReason::RemoteIdLimit),
+    ] {
+        let site = &mut Site::new(Kind::Ipv4, policy, Version(9));
+        if reason == DropReason::KeyLimit {
+            configure(site, |settings| {
+                (settings.keys, settings.classes) = (vec![modem()], vec![limited(1)])
+            });
+        }
+        let first = client(1, 1, "a");
+        let address = site.obtain(first).expect("a lease").ip;
+        let release = Ask::new(MessageType::Release, 1).ciaddr(address).address(54, OUR_ID);
+        let Seen::Recorded(command) = site.fixture.cluster.see(&first.ask4(release)) else {
+            panic!("the release was ignored")
+        };
+        site.fixture.cluster.commit(1, command);
+        assert_ne!(site.obtain(client(2, 2, "a")).expect("a lease").ip, address);
+        let reboot = first.ask4(Ask::init_reboot(1, address));
+        assert_eq!(site.fixture.cluster.serve(&reboot).err(), Some(reason));
+    }
 }
 
 #[test]

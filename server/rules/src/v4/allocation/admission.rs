@@ -67,7 +67,7 @@ pub(crate) fn within_limit<V: LedgerView>(
 }
 
 /// Checks that a client may keep its lease, if that now counts toward another key value.
-pub(crate) fn check_moved_lease<V: LedgerView>(
+fn check_moved_lease<V: LedgerView>(
     choice: &Choice<'_>,
     request: &Request<'_>,
     context: &DecisionContext<'_, V>,

@@ -360,9 +360,10 @@ fn verify<'m, V: LedgerView>(
     if reservation.is_none() && has_changed_line(binding, request, context) {
         return refuse(OTHER_LINE, context, nak);
     }
-    if state == RequestState::InitReboot {
+    if adoption.is_none() {
+        // A lease that has ended or moved no longer counts, so others may have taken its place.
         let choice = Choice { address, subnet, reservation };
-        admission::check_moved_lease(&choice, request, context, offers)?;
+        admission::within_limit(&choice, request, &relay, context, offers)?;
     }
     let renewed = binding.filter(|_| state != RequestState::InitReboot);
     if let Some(left) = renewed.and_then(|renewed| LeftAddress::by(renewed, subnet, context)) {

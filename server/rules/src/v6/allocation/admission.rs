@@ -11,7 +11,6 @@ use replication_ledger::{
     Binding, BindingState, ClientRules6, Details6, IaType, Identity6, KeyRange, LedgerView, Line,
     VpnNumber,
 };
-use server_wire::v6::MessageType;
 
 impl<'a, V: LedgerView> Search<'_, 'a, V> {
     /// Keeps the lease from other clients until it is committed, or the offer has run out.
@@ -64,16 +63,13 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
     }
 
     /// True if a limit per key forbids a new lease, or one that has moved to another key value.
-    /// Renewals are never refused.
-    pub(super) fn is_key_full(&self, choice: &Choice<'_>, offers: &Offers) -> bool {
+    pub(in crate::v6) fn is_key_full(&self, choice: &Choice<'_>, offers: &Offers) -> bool {
         let request = self.request;
-        let is_renewal =
-            matches!(request.message.message_type, MessageType::RENEW | MessageType::REBIND);
         let ia_type = Some(IaType::of(choice.prefix));
         choice.reservation.is_none()
             && request.keys.limits(request.classes, request.settings, ia_type).any(|limit| {
-                let is_checked = !self.has(choice)
-                    || !is_renewal && has_other_key(choice.key, limit.0, self.context);
+                let is_checked =
+                    !self.has(choice) || has_other_key(choice.key, limit.0, self.context);
                 let own = self.own_records().map(|(binding, _)| binding).chain(choice.transferred);
                 is_checked && self.quota().is_key_full(limit, choice.key, own, offers)
             })

@@ -157,7 +157,11 @@ fn judge<'m, V: LedgerView>(
     let adopted = search.adopted(choice, offers);
     let checked = if adopted.is_some() { Ok(()) } else { search.check(&choice, offers) };
     if checked.is_ok() && search.has(&choice) {
-        return Verdict::Extend(choice);
+        // A lease that has moved to a subscriber at its limit runs out.
+        return match search.is_key_full(&choice, offers) {
+            true => Verdict::Uncertain(DropReason::KeyLimit),
+            false => Verdict::Extend(choice),
+        };
     }
     let is_certain = context.knows_all_about(choice.key)
         && !waits_for_unseen_in(context.globals(), choice.key.vpn);
