@@ -96,7 +96,8 @@ pub(crate) fn option(
             checked(&whole.value, whole.shape, Value::LEN_MAX, fields).map(|result| result.to_vec())
         }
         (_, Some(vendor)) => {
-            without_empty_enterprises(vendor, vendor_table(constant, parts, vendor, fields))
+            let table = vendor_table(constant, parts, vendor, fields);
+            Some(retain_sub_options(vendor, &table, |_, _| true)).filter(|rest| !rest.is_empty())
         }
         (_, None) => Some(sub_options(constant, parts, fields)).filter(|table| !table.is_empty()),
     }
@@ -153,18 +154,25 @@ pub(crate) fn vendor_table(
     vendor.merge(values).unwrap_or_else(|| constant.to_vec())
 }
 
-/// Removes the enterprises whose sub-options were all omitted. Returns `None` if none is left.
-pub(crate) fn without_empty_enterprises(vendor: VendorOption, table: Vec<u8>) -> Option<Vec<u8>> {
-    if vendor == VendorOption::V6 {
-        return (table.len() > size_of::<u32>()).then_some(table);
-    }
+/// Returns a value of option 125 or 17 with the sub-options that `keeps` accepts by enterprise and
+/// code. An enterprise without any is removed.
+pub(crate) fn retain_sub_options(
+    vendor: VendorOption,
+    table: &[u8],
+    keeps: impl Fn(u32, u16) -> bool,
+) -> Vec<u8> {
     let mut rest = Vec::with_capacity(table.len());
-    for (enterprise, block) in VendorBlocks::decode(&table).ok()? {
+    for (enterprise, sub_options) in vendor.decode(table).unwrap_or_default() {
+        let kept = sub_options.into_iter().filter(|(code, _)| keeps(enterprise, *code));
+        let block: Vec<u8> = kept.flat_map(|(_, encoded)| encoded).copied().collect();
         if !block.is_empty() {
-            VendorBlocks::encode_block(enterprise, block, &mut rest)?;
+            rest.extend(enterprise.to_be_bytes());
+            // The block has only become shorter, so its length still fits.
+            rest.extend((vendor == VendorOption::V4).then_some(block.len() as u8));
+            rest.extend(block);
         }
     }
-    (!rest.is_empty()).then_some(rest)
+    rest
 }
 
 /// Returns the first label of a client's name, or `None` if it is empty or malformed.

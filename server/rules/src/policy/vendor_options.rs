@@ -37,19 +37,29 @@ pub(crate) fn merged<'a>(
 ) -> Option<Vec<u8>> {
     let mut tables = values.take_while(VendorValue::is_table);
     let tables = [tables.next()?, tables.next()?].into_iter().chain(tables);
-    let mut has_computed = false;
-    let resolve = |table: VendorValue<'a>| {
-        has_computed |= !table.computed.is_empty();
-        match fields.filter(|_| !table.computed.is_empty()) {
-            Some(fields) => {
-                computed::vendor_table(table.data, table.computed, option, fields).into()
-            }
-            None => table.data.into(),
+    let mut resolved: Vec<Cow<'a, [u8]>> = Vec::new();
+    let mut nearer: Vec<&ComputedPart> = Vec::new();
+    for table in tables {
+        if table.computed.is_empty() && nearer.is_empty() {
+            resolved.push(table.data.into());
+            continue;
         }
-    };
-    let tables: Vec<Cow<'a, [u8]>> = tables.map(resolve).collect();
-    let merged = option.merge(tables.iter().map(|table| &**table))?;
-    if has_computed { computed::without_empty_enterprises(option, merged) } else { Some(merged) }
+        let data = fields.map_or_else(
+            || table.data.to_vec(),
+            |fields| computed::vendor_table(table.data, table.computed, option, fields),
+        );
+        // A computed sub-option overrides less specific ones even if it has no result.
+        let is_inherited = |enterprise, code| {
+            !nearer
+                .iter()
+                .any(|part| (part.enterprise, part.sub_option) == (Some(enterprise), Some(code)))
+        };
+        let rest = computed::retain_sub_options(option, &data, is_inherited);
+        resolved.extend((!rest.is_empty()).then_some(rest.into()));
+        nearer.extend(table.computed);
+    }
+    let merged = option.merge(resolved.iter().map(|table| &**table))?;
+    (nearer.is_empty() || !merged.is_empty()).then_some(merged)
 }
 
 #[cfg(test)]

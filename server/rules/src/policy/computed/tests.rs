@@ -137,7 +137,7 @@ fn computed_vendor_sub_options_merge_across_levels() {
         offer(&settings, Some(b"x")).option(125),
         Some(&b"\0\0\0\x09\x06\x01\x01x\x03\x01x"[..])
     );
-    assert_eq!(offer(&settings, None).option(125), Some(&b"\0\0\0\x09\x03\x01\x01a"[..]));
+    assert_eq!(offer(&settings, None).option(125), None, "an absent result still overrides");
 }
 
 #[test]
