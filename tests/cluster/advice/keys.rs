@@ -84,6 +84,8 @@ fn hosts_with_a_key_are_served_and_blocked_and_keep_the_key_from_changing() -> R
     let diagnosis = at.succeed(&["why", "flat"])?;
     ensure!(diagnosis.contains("02:5e:00:00:00:0b"), "{diagnosis}");
     assert_eq!(json(at, &["host", "list", "--key", key])?[0]["key"][0], key);
+    let table = at.succeed(&["host", "export", "--format", "csv"])?;
+    ensure!(table.contains("modem=0x025e00000001"), "{table}");
 
     let changed = network("relay.remote-id", 1);
     let error = format!("{:#}", cluster.apply(&changed).expect_err("a host uses the key"));

@@ -195,9 +195,7 @@ impl HostKind {
             HostKind::Blocked => host.is_blocked,
             HostKind::Port => {
                 host.allows_transfer
-                    || host.keys.iter().any(|key| {
-                        matches!(key, ReservationKey::Named(_)) && key.defined().is_none()
-                    })
+                    || host.keys.iter().any(|key| matches!(key, ReservationKey::Named(_)))
             }
             HostKind::Ipv6 => {
                 host.ipv6.is_some()
