@@ -51,6 +51,9 @@ causes! {
         "The client asked repeatedly, and the old server answered only other clients. Look for a \
          limit, a class restriction or a blocked client that network.toml lacks. The old server may \
          also have counted leases that began before the capture and were not renewed in it.";
+    OverLimit "over_limit" Fault "The old server's leases exceed a limit"
+        "Leasehold would renew these leases, but refuse new clients. Check the limit, and whether it \
+         should count for the whole class or for each subscriber.";
     NoNak "no_nak" Fault "Leasehold would not tell the client that its address is wrong"
         "The client would keep the address until its own timeout.";
     OtherSubnet "other_subnet" Fault "Address from another subnet"
@@ -86,6 +89,10 @@ causes! {
     NoRelayData "no_relay_data" Unknown "Different reply to a renewal without relay agent data"
         "The lease began before the capture, so its option 82 is unknown, and classes or \
          reservations may not match. Import with --leases, or capture for longer.";
+    StoredRelayData "stored_relay_data" Unknown "The old server answered a renewal without relay agent data"
+        "A unicast renewal has no option 82. Leasehold uses the data stored with the lease, and so \
+         repeats its earlier settings. Without that data, it would reply as the old server did. \
+         This needs no action if the client's relayed requests show no fault.";
     FirstLeaseTime "first_lease_time" Unknown "The old server granted a shorter first lease"
         "A failover pair limits the first lease to its MCLT. Compare the time with that setting.";
     ShorterLeaseTime "shorter_lease_time" Unknown "The old server granted a slightly shorter lease"

@@ -13,7 +13,9 @@
 
 mod capture;
 mod cause;
+mod dependence;
 mod dns_name;
+mod excess;
 mod exchanges;
 mod findings;
 #[cfg(any(test, fuzzing))]

@@ -2,6 +2,7 @@
 
 use crate::capture::{Capture, CaptureError, Datagram};
 use crate::cause::{Cause, Difference};
+use crate::dependence::Dependence;
 use crate::exchanges::{Exchange, Exchanges};
 use crate::findings::{ClientId, Findings};
 use crate::ledger::{Database, Ledger};
@@ -10,7 +11,6 @@ use crate::links::Links;
 use crate::report::{Example, LeaseCounts, OldServer, Report, Verdict, time_text};
 use crate::server::Server;
 use crate::silences::Silences;
-use crate::v4::relay_data;
 use replication_ledger::{LedgerTable, Refusal, Settings, Timestamp};
 use std::collections::BTreeMap;
 use std::io::Read;
@@ -35,8 +35,8 @@ pub struct Replay<T> {
     pub(crate) silences: Silences,
     pub(crate) hosts: u64,
     pub(crate) leases: LeaseCounts,
-    /// True if DHCPv4 replies can depend on giaddr or option 82. It is known once the replay runs.
-    pub(crate) uses_relay_data: bool,
+    /// It is known once the replay runs.
+    pub(crate) dependence: Dependence,
     replies_by_server: BTreeMap<IpAddr, u64>,
 }
 
@@ -61,7 +61,7 @@ impl<T: LedgerTable> Replay<T> {
             silences: Silences::default(),
             hosts: 0,
             leases: LeaseCounts::default(),
-            uses_relay_data: false,
+            dependence: Dependence::default(),
             replies_by_server: BTreeMap::new(),
         })
     }
@@ -72,7 +72,7 @@ impl<T: LedgerTable> Replay<T> {
     /// The capture is unreadable or damaged. A file that merely ends early is not an error.
     pub fn run(mut self, mut capture: Capture<impl Read>) -> Result<Report, CaptureError> {
         let ledger = &self.server.ledger;
-        self.uses_relay_data = relay_data::is_used(ledger.settings(), ledger.table.hosts());
+        self.dependence = Dependence::of(ledger.settings(), ledger.table.hosts());
         let mut exchanges = Exchanges::default();
         loop {
             let datagram = capture.next_datagram()?;

@@ -1,6 +1,6 @@
 //! `cluster.vendor_sub_options`: its default in a running cluster, and the effect of a change.
 
-use replication_ledger::{Globals, OptionValue, OptionValue6, Settings, Version};
+use replication_ledger::{Globals, OptionValue, Settings, Version};
 use server_wire::VendorOption;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -79,7 +79,7 @@ pub(super) fn are_configured(settings: &Settings) -> bool {
 fn values(settings: &Settings) -> impl Iterator<Item = (VendorOption, &[u8], bool)> {
     use VendorOption::{V4, V6};
     let ipv4 = all_options(settings).filter(|it| u16::from(it.code) == V4.code());
-    let ipv6 = all_options6(settings).filter(|it| it.code == V6.code());
+    let ipv6 = settings.all_options6().filter(|it| it.code == V6.code());
     ipv4.map(|it| (V4, &*it.data, it.merges)).chain(ipv6.map(|it| (V6, &*it.data, it.merges)))
 }
 
@@ -94,20 +94,6 @@ fn all_options(settings: &Settings) -> impl Iterator<Item = &OptionValue> {
         .chain(settings.classes.iter().flat_map(|it| &it.options))
         .chain(settings.vendor_classes.iter().flat_map(|it| &it.options))
         .chain(of_subnets)
-}
-
-fn all_options6(settings: &Settings) -> impl Iterator<Item = &OptionValue6> {
-    let subnets = settings.ipv6.subnets.iter().chain(settings.ipv6.unknown_link.as_deref());
-    let pools = (subnets.clone().flat_map(|it| &it.pools).map(|it| &it.rules))
-        .chain(settings.ipv6.prefix_pools.iter().map(|it| &it.rules));
-    let conditionals = (subnets.clone().flat_map(|it| &it.conditionals))
-        .chain(pools.clone().flat_map(|it| &it.conditionals));
-    (settings.ipv6.options.iter())
-        .chain(settings.classes.iter().flat_map(|it| &it.ipv6.options))
-        .chain(subnets.clone().flat_map(|it| &it.options))
-        .chain(pools.flat_map(|it| &it.options))
-        .chain(conditionals.flat_map(|it| &it.options))
-        .chain(subnets.flat_map(|it| &it.reservations).flat_map(|it| &it.options))
 }
 
 #[cfg(test)]

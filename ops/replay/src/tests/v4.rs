@@ -1,6 +1,6 @@
 //! The comparison of DHCPv4 replies.
 
-use super::messages::{ACK, DISCOVER, Message4, NAK, RELEASE, REQUEST, SERVER};
+use super::messages::{ACK, DISCOVER, Message4, NAK, OFFER, RELEASE, REQUEST, SERVER};
 use super::recording::{Recording, START_SECONDS};
 use super::{assert_groups, groups, replay, replay_with};
 use crate::fuzz::NETWORK;
@@ -64,7 +64,11 @@ fn each_mistake_is_one_group() {
 fn a_limit_for_a_whole_class_is_explained() {
     let network = format!("[[class]]\nname = 'all'\nmatch = 'htype = 1'\naddresses = 1\n{NETWORK}");
     let report = replay(&network, &two_clients().pcap());
-    assert_groups(&report, &["unserved: class_limit (1)"], &[]);
+    assert_groups(
+        &report,
+        &["unserved: class_limit (1)", "over_limit: total of class all (1)"],
+        &[],
+    );
     let group = &report.groups[0];
     assert_eq!(group.why, Some(server_rules::advice("class_limit")));
     assert_eq!((group.example.packet, &group.example.client[..]), (5, "02:00:00:00:00:02"));
@@ -124,17 +128,84 @@ fn renewals_of_leases_from_before_the_capture_are_compared() {
     assert_eq!((report.verdict, report.leases.inferred), (Verdict::Match, 2));
     let wrong = NETWORK.replace(r#"["10.0.0.1"]"#, r#"["10.0.0.2"]"#);
     assert_groups(&replay(&wrong, &file), &["option: routers (3) (2)"], &[]);
-    let class = |test| format!("[[class]]\nname = 'x'\nmatch = '{test}'\n{wrong}");
-    let of_device = class("chaddr = 02:00:00:00:00:09");
-    assert_groups(&replay(&of_device, &file), &["option: routers (3) (2)"], &[]);
+    let class = |test, option| {
+        format!("[[class]]\nname = 'x'\nmatch = '{test}'\noptions.{option} = ['10.0.0.1']\n{wrong}")
+    };
+    for network in [class("hops = 9", "routers"), class("exists relay.circuit-id", "ntp-servers")] {
+        assert_groups(&replay(&network, &file), &["option: routers (3) (2)"], &[]);
+    }
     // These might set the right router, if only the client's line were known.
     for network in [
-        class("exists relay.circuit-id"),
-        format!("[[when]]\nmatch = 'giaddr = 10.0.0.1'\nboot.file = 'a'\n{wrong}"),
+        class("exists relay.circuit-id", "routers"),
         NETWORK.replace(r#"["10.0.0.1"]"#, "{ compute = 'giaddr' }"),
     ] {
         assert_groups(&replay(&network, &file), &[], &["no_relay_data: routers (3) (2)"]);
     }
+}
+
+/// Records a relayed exchange for 10.0.0.`host`. `change` adds to both replies.
+fn obtain_on_line(
+    recording: &mut Recording,
+    discover: Message4,
+    host: u8,
+    change: fn(Message4) -> Message4,
+) {
+    let offer = change(discover.reply(OFFER, host));
+    let request = discover.accepting(&offer);
+    for message in [&discover, &offer, &request, &change(request.reply(ACK, host))] {
+        recording.add(message.packet());
+    }
+}
+
+#[test]
+fn an_old_server_that_forgets_option_82_causes_no_fault_in_renewals() {
+    let class =
+        "[[class]]\nname = 'x'\nmatch = 'exists relay.remote-id'\noptions.bootfile-name = 'a'\n";
+    let network = format!("{class}{NETWORK}");
+    let mut recording = Recording::default();
+    obtain_on_line(&mut recording, on_line(1, 1), 50, |reply| reply.with(67, b"a"));
+    recording.wait(1800).renew(1, 50).wait(1800).renew(1, 50);
+    let report = replay(&network, &recording.pcap());
+    assert_groups(&report, &[], &["stored_relay_data: bootfile-name (67) (1)"]);
+    let group = report.groups.iter().find(|group| group.severity == Severity::Unknown).unwrap();
+    assert_eq!(group.messages, 2, "the stored data survives the first renewal");
+
+    let renewal = Message4::renewal(1, 50);
+    let other_router = renewal.reply(ACK, 50).with(3, &[10, 0, 0, 2]);
+    recording.wait(1800).add(renewal.packet()).add(other_router.packet());
+    assert_eq!(
+        groups(&replay(&network, &recording.pcap()), Severity::Fault),
+        ["option: routers (3) (1)"]
+    );
+}
+
+#[test]
+fn an_option_that_is_computed_from_the_address_is_compared_for_the_same_address() {
+    let mut recording = Recording::default();
+    obtain_on_line(&mut recording, on_line(1, 1), 50, |reply| reply.with(67, b"50"));
+    let with = |value: &str| {
+        let when =
+            format!("[[when]]\nmatch = 'hops = 0'\noptions.bootfile-name.compute = '{value}'\n");
+        replay(&(when + NETWORK), &recording.pcap())
+    };
+    assert_groups(&with(r#"digits(address[3..], 10, 8, "")"#), &[], &[]);
+    assert_groups(&with(r#"hex(address[3..], "")"#), &["option: bootfile-name (67) (1)"], &[]);
+}
+
+#[test]
+fn renewals_alone_reveal_a_limit_that_is_already_exceeded() {
+    let file = Recording::default().renew(1, 50).renew(2, 51).renew(3, 52).pcap();
+    let with = |limit: &str| {
+        let key = "[[key]]\nname = 'vendor'\nvalue = 'chaddr[..3]'\n";
+        replay(
+            &format!("{key}[[class]]\nname = 'x'\nmatch = 'hops = 0'\n{limit}\n{NETWORK}"),
+            &file,
+        )
+    };
+    assert_groups(&with("addresses = 3\nlimit = { per = 'vendor', addresses = 3 }"), &[], &[]);
+    assert_groups(&with("addresses = 2"), &["over_limit: total of class x (1)"], &[]);
+    let per_key = "limit = { per = 'vendor', addresses = 1 }";
+    assert_groups(&with(per_key), &["over_limit: limit of class x (2)"], &[]);
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Compares the replies to a DHCPv4 client, and makes the ledger follow the old server's leases.
 
 use super::{Case, decode, options, summary};
-use crate::cause::{Cause, Difference, Severity};
+use crate::cause::{Cause, Difference};
 use crate::findings::Step;
 use crate::lease_times::Circumstances;
 use crate::placement::{self, Place, Recipient, link_of};
@@ -19,7 +19,7 @@ fn is_nak(reply: &Message<'_>) -> bool {
 }
 
 /// Returns the lease as an import of the old server's lease file would have it.
-fn lease_of(request: &Message<'_>, address: VpnAddress, lease_seconds: u32) -> Bind {
+pub(super) fn lease_of(request: &Message<'_>, address: VpnAddress, lease_seconds: u32) -> Bind {
     let parsed = ParsedMessage::new(request);
     let option_82 = request.option(OptionCode::RELAY_AGENT_INFORMATION).unwrap_or_default();
     Bind {
@@ -93,7 +93,12 @@ impl<T: LedgerTable> Replay<T> {
                 }
                 // The options of another pool say nothing. The client's request will compare them.
                 if differences.iter().all(|difference| difference.cause == Cause::FreeAddress) {
-                    differences.extend(options::compare(case.request, old, new));
+                    let mut found = options::compare(case.request, old, new);
+                    let has_same_address = new.header.yiaddr == address.ip;
+                    found.retain(|found| {
+                        has_same_address || !self.dependence.on_address.contain(found)
+                    });
+                    differences.extend(found);
                     differences.extend(options::compare_times(old, new, circumstances));
                 }
             }
@@ -102,11 +107,8 @@ impl<T: LedgerTable> Replay<T> {
             self.findings.note_used_pool(pool_use);
         }
         self.follow4(&decision, is_granted.then_some(lease), lacks_relay_data);
-        if lacks_relay_data && self.may_depend_on_relay_data(&place) {
-            let faults = differences.iter_mut();
-            faults
-                .filter(|difference| difference.cause.severity() == Severity::Fault)
-                .for_each(|difference| difference.cause = Cause::NoRelayData);
+        if lacks_relay_data {
+            self.excuse_unknown_relay_data(&place, &mut differences);
         }
         (decision, differences)
     }
@@ -139,10 +141,8 @@ impl<T: LedgerTable> Replay<T> {
         if case.step == Step::Renew && !is_known && !place.is_reserved {
             self.leases.inferred += u64::from(ledger.impose(lease.clone()));
         }
-        let is_unicast =
-            case.request.header.giaddr.is_unspecified() && case.delivery.arrival.link.is_none();
         let lacks_relay_data =
-            is_unicast && (!is_known || previous.is_some_and(|old| old.lacks_relay_data));
+            case.is_unicast() && (!is_known || previous.is_some_and(|old| old.lacks_relay_data));
         let starts_over = case.step != Step::Renew;
         let circumstances = Circumstances {
             now: ledger.now,
@@ -197,17 +197,12 @@ impl<T: LedgerTable> Replay<T> {
         }
     }
 
-    fn vpn4(&mut self, case: &Case<'_>) -> VpnNumber {
+    pub(super) fn vpn4(&mut self, case: &Case<'_>) -> VpnNumber {
         if self.server.ledger.table.globals().vpns.is_empty() {
             return VpnNumber::GLOBAL;
         }
         let trial = self.server.decide4(case.request, case.delivery, false);
         trial.vpn.unwrap_or(VpnNumber::GLOBAL)
-    }
-
-    fn may_depend_on_relay_data(&self, place: &Place) -> bool {
-        let globals = self.server.ledger.table.globals();
-        !globals.vpns.is_empty() || self.uses_relay_data && !place.is_unconfigured()
     }
 }
 

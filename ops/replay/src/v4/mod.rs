@@ -5,9 +5,12 @@ mod delivery;
 mod leasequery;
 mod leases;
 mod options;
-pub(crate) mod relay_data;
+mod renewals;
+
+pub(crate) use options::name as option_name;
 
 use crate::cause::{Cause, Difference, NO_REPLY};
+use crate::excess::exceeded_limits;
 use crate::exchanges::Exchange;
 use crate::findings::{ClientId, Step};
 use crate::replay::Replay;
@@ -117,10 +120,11 @@ impl<T: LedgerTable> Replay<T> {
         let case = Case { exchange, request: &request, client, step, delivery };
         let Some(old) = old else { return self.note_unanswered4(&case) };
         self.note_answered(client, &exchange.request);
-        let (decision, differences) = match is_leasequery(&request) {
+        let (decision, mut differences) = match is_leasequery(&request) {
             true => self.compare_leasequery4(&case, &old),
-            false => self.compare_leases4(&case, &old),
+            false => self.compare_client4(&case, &old),
         };
+        differences.extend(exceeded_limits(&decision, &self.server.ledger.table));
         self.findings
             .compared(client, step, differences, || describe(exchange, &request, &decision));
     }

@@ -34,7 +34,7 @@ const CONTAINERS: [OptionCode; 3] = [
     OptionCode::ETHERBOOT,
 ];
 
-pub(super) fn name(code: OptionCode) -> String {
+pub(crate) fn name(code: OptionCode) -> String {
     code.name().map_or_else(|| code.0.to_string(), |name| format!("{name} ({})", code.0))
 }
 

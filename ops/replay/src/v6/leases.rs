@@ -2,6 +2,7 @@
 
 use super::{Case, decode, options, summary};
 use crate::cause::{Cause, Difference};
+use crate::excess::exceeded_limits;
 use crate::findings::Step;
 use crate::lease_times::{self, Circumstances};
 use crate::ledger::OldLease;
@@ -104,6 +105,7 @@ impl<T: LedgerTable> Replay<T> {
             }));
             self.follow6(case, &grants, &second, vpn);
         }
+        differences.extend(exceeded_limits(&decision, &self.server.ledger.table));
         (decision, differences)
     }
 
@@ -187,7 +189,10 @@ impl<T: LedgerTable> Replay<T> {
             !grants.is_empty() && !has(|cause| cause.denies_lease() || cause == Cause::OtherPool);
         let has_same_leases = !has(|cause| cause != Cause::FreeAddress);
         if let Some(new) = new.filter(|_| is_comparable) {
-            differences.extend(options::compare(&case.request.message, old, &new));
+            let mut found = options::compare(&case.request.message, old, &new);
+            let has_same_addresses = !has(|cause| cause == Cause::FreeAddress);
+            found.retain(|found| has_same_addresses || !self.dependence.on_address6.contain(found));
+            differences.extend(found);
             if has_same_leases {
                 differences.extend(options::compare_timers(old, &new));
             }

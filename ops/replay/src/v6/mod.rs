@@ -5,6 +5,8 @@ mod leasequery;
 mod leases;
 mod options;
 
+pub(crate) use options::name as option_name;
+
 use crate::cause::{Cause, Difference, NO_REPLY};
 use crate::exchanges::Exchange;
 use crate::findings::{ClientId, Step};

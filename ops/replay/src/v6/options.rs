@@ -26,7 +26,7 @@ const NOT_CONFIGURATION: [OptionCode; 10] = [
 /// IRT_DEFAULT of RFC 9915 section 7.6.
 const DEFAULT_REFRESH_SECONDS: u32 = 86_400;
 
-fn name(code: OptionCode) -> String {
+pub(crate) fn name(code: OptionCode) -> String {
     code.definition().map_or_else(|| code.0.to_string(), |row| format!("{} ({})", row.name, code.0))
 }
 

@@ -428,6 +428,25 @@ impl Settings {
         self.subnets.iter().flat_map(Subnet::pool_ranges)
     }
 
+    /// Returns the DHCPv6 options of all levels.
+    pub fn all_options6(&self) -> impl Iterator<Item = &crate::OptionValue6> {
+        let subnets = self.ipv6.subnets.iter().chain(self.ipv6.unknown_link.as_deref());
+        let pools = (subnets.clone().flat_map(|subnet| &subnet.pools).map(|pool| &pool.rules))
+            .chain(self.ipv6.prefix_pools.iter().map(|pool| &pool.rules));
+        let conditionals = (subnets.clone().flat_map(|subnet| &subnet.conditionals))
+            .chain(pools.clone().flat_map(|rules| &rules.conditionals));
+        (self.ipv6.options.iter())
+            .chain(self.classes.iter().flat_map(|class| &class.ipv6.options))
+            .chain(subnets.clone().flat_map(|subnet| &subnet.options))
+            .chain(pools.flat_map(|rules| &rules.options))
+            .chain(conditionals.flat_map(|when| &when.options))
+            .chain(
+                subnets
+                    .flat_map(|subnet| &subnet.reservations)
+                    .flat_map(|reservation| &reservation.options),
+            )
+    }
+
     /// All reservations with their addresses.
     pub fn reservations(&self) -> impl Iterator<Item = (VpnAddress, &Reservation)> {
         self.subnets.iter().flat_map(|subnet| {
