@@ -114,7 +114,7 @@ pub(super) fn of_family(field: Field, family: ClassFamily) -> Result<Field, Stri
         Field::RelaySubOption(code) if OF_LINE.contains(&SubOptionCode(code)) => return Ok(field),
         Field::Option6(_) | Field::Relay6(_) | Field::LinkAddress => (
             !family.has_ipv6(),
-            "expected a DHCPv4 field; DHCPv6 fields require a class with family = \"ipv6\" or \
+            "expected a DHCPv4 field; DHCPv6 fields require a class or key with family = \"ipv6\" or \
              \"all\"",
         ),
         _ => (

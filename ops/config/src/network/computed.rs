@@ -12,7 +12,30 @@ pub(super) const KEY: &str = "compute";
 /// Parses the text of a value. Its problems are reported at their position.
 pub(super) fn parse(item: &ConfigValue<'_>, names: Names<'_>, is_of_reply: bool) -> Option<Value> {
     let parsed = expression::parse_value(item.text()?, names, is_of_reply);
-    parsed.map_err(|fault| item.fail_within(fault.at, &fault.reason)).ok()
+    let value = parsed.map_err(|fault| item.fail_within(fault.at, &fault.reason)).ok()?;
+    if value.fields().next().is_none() {
+        item.warn("this value uses no field, so it has the same raw octets for every client");
+    } else if value.operations.iter().any(selects_nothing) {
+        item.warn(
+            "a range in this value is always empty; write it as [START..END], not with a length",
+        );
+    }
+    Some(value)
+}
+
+fn selects_nothing(operation: &Operation) -> bool {
+    let (Operation::Field(_, slice) | Operation::Slice(slice)) = operation else { return false };
+    slice.end.is_some_and(|end| end <= slice.start && (end < 0) == (slice.start < 0))
+}
+
+/// Returns the constants and separators of a value.
+pub(super) fn texts(value: &Value) -> impl Iterator<Item = &[u8]> {
+    value.operations.iter().filter_map(|operation| match operation {
+        Operation::Constant(text)
+        | Operation::Hex { separator: text }
+        | Operation::Digits { separator: text, .. } => Some(&text[..]),
+        _ => None,
+    })
 }
 
 /// Returns the `compute` item of a table that has no other keys.
@@ -41,6 +64,13 @@ pub(super) fn whole(
     };
     if let Some(reason) = mismatch(&value, shape) {
         item.fail(reason);
+    }
+    let is_of_name = |octet: &u8| octet.is_ascii_alphanumeric() || b"-_.".contains(octet);
+    if shape == Shape::HostName && !texts(&value).flatten().all(is_of_name) {
+        item.warn(
+            "a name can contain only letters, digits, hyphens, underscores and dots, so the server \
+             will omit results with the other characters in this value",
+        );
     }
     Some(ComputedPart { sub_option: None, enterprise: None, value, shape })
 }
@@ -173,6 +203,18 @@ mod tests {
         assert_eq!(computed, [Boot::SERVER_NAME, Boot::SCRIPT]);
         assert_eq!((&inner.boot.file[..], &inner.boot.server_name[..]), ("inner", ""));
         assert!(inner.clients.names.computed.is_none() && outer.clients.names.computed.is_some());
+    }
+
+    #[test]
+    fn values_that_are_probably_wrong_get_a_warning() {
+        for (text, warning) in [
+            ("options.routers = { compute = '\"10.0.0.1\"' }", "uses no field"),
+            ("options.host-name = { compute = 'hex(chaddr, \":\")' }", "only letters, digits"),
+            ("key = [{ name = 'k', value = 'chaddr[4..2]' }]", "always empty"),
+        ] {
+            let (_, warnings) = crate::network_with_warnings("n.toml", text).expect(text);
+            assert!(warnings.iter().any(|found| found.reason.contains(warning)), "{warnings:?}");
+        }
     }
 
     #[test]

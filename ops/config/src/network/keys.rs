@@ -6,7 +6,7 @@ use crate::expression::Names;
 use crate::limits::KEYS_MAX;
 use crate::{named_key, value};
 use ops_config_file::{ConfigValue, Section};
-use replication_ledger::{ClassFamily, KeyDefinition, KeyLimit, Question};
+use replication_ledger::{ClassFamily, KeyDefinition, KeyLimit, NamedKey, Question};
 
 /// Reads every key, in the order of the file. A key with a wrong value is reported and kept, so that
 /// other sections can still name it.
@@ -57,7 +57,16 @@ pub(super) fn limit(item: &ConfigValue<'_>, names: Names<'_>) -> Option<KeyLimit
     let mut section = item.section()?;
     let key = section
         .need("per", "specify the name of the [[key]] by which leases are counted")
-        .and_then(|item| item.parse(|name| named_key::definition(name, names.keys)));
+        .and_then(|item| {
+            item.parse(|name| match name {
+                NamedKey::SWITCH_PORT => {
+                    Err("a limit cannot use the built-in key; define a [[key]] with \
+                    value = 'relay.remote-id + relay.circuit-id'"
+                        .to_owned())
+                }
+                _ => named_key::definition(name, names.keys),
+            })
+        });
     let mut is_empty = true;
     let mut max = |setting, is_ipv6: bool| {
         let given = section.take(setting)?;
@@ -118,6 +127,7 @@ mod tests {
             ("[[key]]\nname = 'switch-port'\nvalue = 'hops'".into(), "is built in"),
             (nine, "too many keys; the limit is 8"),
             (class("limit = { per = 'port', addresses = 1 }"), "or use one of modem, vendor"),
+            (class("limit = { per = 'switch-port', addresses = 1 }"), "define a [[key]] with"),
             (class("limit = { per = 'modem' }"), "the limit has no maximum"),
             (class("limit = { per = 'vendor', prefixes = 1 }"), "this class has no DHCPv6 clients"),
             (

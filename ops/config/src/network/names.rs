@@ -4,7 +4,7 @@ use super::computed;
 use crate::expression::Names;
 use crate::value;
 use ops_config_file::{ConfigValue, Section};
-use replication_ledger::{NameRules, Operation, Shape, Value};
+use replication_ledger::{NameRules, Shape, Value};
 
 /// The time to live is stored in thousandths of the lease time.
 const WHOLE_PERMILLE: f64 = 1000.0;
@@ -117,13 +117,7 @@ fn computed_name(item: &ConfigValue<'_>, fields: Names<'_>) -> Option<Value> {
     }
     let item = computed::item_of(item)?;
     let value = computed::parse(&item, fields, true)?;
-    let has_dot = |operation: &Operation| match operation {
-        Operation::Constant(text)
-        | Operation::Hex { separator: text }
-        | Operation::Digits { separator: text, .. } => text.contains(&b'.'),
-        _ => false,
-    };
-    if value.operations.iter().any(has_dot) {
+    if computed::texts(&value).any(|text| text.contains(&b'.')) {
         item.fail(
             "a computed name is a single label; use hyphens, and put the domain in `name_suffix`",
         );
