@@ -19,6 +19,7 @@ mod options;
 mod ranges;
 mod subscriber_access;
 mod subscriber_hosts;
+mod subscriber_keys;
 mod tags;
 #[cfg(test)]
 mod tests;
@@ -103,6 +104,8 @@ struct Importer<'s> {
     with_hosts: BTreeMap<Prefix, Vec<FileLine>>,
     /// The classes that admit subscribers to pools, or have them ignored.
     host_classes: Vec<Class>,
+    /// The number of further classes that the subscribers' pools with a condition need.
+    conditional_pools: usize,
     /// The option 82 of the subscriber for which each address is reserved.
     reserved_lines: BTreeMap<Ipv4Addr, Vec<u8>>,
     /// The options with so many lines and cases that they are not evaluated for each pool.
@@ -138,6 +141,7 @@ impl<'s> Importer<'s> {
             host_lines: Vec::new(),
             with_hosts: BTreeMap::new(),
             host_classes: Vec::new(),
+            conditional_pools: 0,
             reserved_lines: BTreeMap::new(),
             hopeless: BTreeSet::new(),
             names: LocalNames::default(),
@@ -297,7 +301,6 @@ impl<'s> Importer<'s> {
         let (mut hosts, reservations) = self.hosts(!subscribers.all.is_empty());
         let mut private = self.private_tags(&hosts, &subscribers.dependent);
         subscribers.add_tags_to(&mut hosts);
-        let has_host_settings = !private.is_empty();
         private.extend(subscribers.own_tags.iter().cloned());
         self.tags.finish(&private);
         self.options.finish(&self.tags);
@@ -309,12 +312,13 @@ impl<'s> Importer<'s> {
         ranges.iter().for_each(|range| subnets.entry(range.prefix).or_default().push(range));
         let mut comparison = self.comparison(&private, &ranges);
         self.settle_hosts(&mut hosts, &private, &subnets, &mut comparison);
-        hosts.extend(self.subscriber_hosts(
+        let mut more = self.subscriber_hosts(
             (&subscribers, access),
             (&ranges, &subnets),
             &mut comparison,
-            has_host_settings,
-        ));
+            &hosts,
+        );
+        hosts.append(&mut more);
         self.refuse_bootp_of_subscribers(config);
         leases.add_lines(std::mem::take(&mut self.reserved_lines));
         self.report_unplaced(comparison, &subnets);

@@ -155,6 +155,7 @@ impl Importer<'_> {
                     .extend(slot.clone());
             }
         }
+        self.conditional_pools = classes.conditional.len();
         access
     }
 

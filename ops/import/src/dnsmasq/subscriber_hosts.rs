@@ -1,4 +1,4 @@
-//! Turns subscribers into keys and hosts.
+//! Determines the hosts of each subscriber, with their addresses and settings.
 
 use super::Importer;
 use super::host_tags::Comparison;
@@ -6,31 +6,18 @@ use super::identities::{Identifier, Identity, Subscriber, Subscribers};
 use super::levels::Subnets;
 use super::ranges::{Range, RangeUse, for_other_addresses};
 use super::subscriber_access::Access;
+use super::subscriber_keys::{shape, shapes_for_classes};
+use super::tags::{Filter, matching};
 use crate::condition::Condition;
 use crate::hosts::{Host, KeyKind};
-use crate::keys::Key;
 use crate::options::encode_sub_options;
 use crate::parameters::Parameters;
 use crate::report::FileLine;
-use crate::term::Term;
-use server_wire::options::format::hexadecimal;
-use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 const FURTHER_DEVICES: &str = "A device of this subscriber that gets an address from another range \
     on the link now has the lease time and options of the subscriber's own range. If the subscriber \
     has several devices, check its entry in hosts.jsonl.";
-const CONDITIONAL: &str = "Some settings of this subscriber depend on a further tag, and became \
-    classes. If a client's `dhcp-host` or another of its identifiers selects a value for the same \
-    option, the order of the lines no longer decides between them. Remove one of the two values.";
-const NO_KEY: &str = "This subscriber was left out, because the configuration combines identifiers \
-    in more ways than there can be keys. Add a [[class]] for it.";
-
-/// Separates the identifiers in the value of a key.
-const SEPARATOR: u8 = b'|';
-
-/// The identifiers from which one key is built.
-type Shape = Vec<Identifier>;
 
 impl Subscribers {
     /// Gives each host the tags that `dhcp-mac` sets for all its addresses.
@@ -51,13 +38,13 @@ impl Subscribers {
 }
 
 impl Importer<'_> {
-    /// Returns the hosts of the subscribers. The flag is true if other hosts have their own options.
+    /// Returns the hosts of the subscribers. `devices` are those of `dhcp-host`.
     pub(super) fn subscriber_hosts(
         &mut self,
         (subscribers, access): (&Subscribers, Vec<Access>),
         (ranges, subnets): (&[Range], &Subnets<'_>),
         comparison: &mut Comparison<'_>,
-        has_host_settings: bool,
+        devices: &[Host],
     ) -> Vec<Host> {
         let fallbacks = BTreeMap::from_iter(
             subnets.iter().map(|(prefix, own)| (*prefix, for_other_addresses(own))),
@@ -66,9 +53,17 @@ impl Importer<'_> {
         let with_pools = BTreeSet::from_iter(
             ranges.iter().filter(is_pool).map(|range| self.link_of(range.prefix)),
         );
-        let (mut entries, lacking) = (Vec::new(), self.lacking_tags(subscribers));
+        let (mut entries, (lacking, combined)) = (Vec::new(), self.lacking_tags(subscribers));
+        let in_classes = shapes_for_classes(subscribers, !devices.is_empty());
         for (subscriber, access) in subscribers.all.iter().zip(access) {
             let (mut host, had) = self.bare_host(subscriber, subscribers, access.classes);
+            let is_own = !in_classes.contains(&shape(&subscriber.identity))
+                && !self
+                    .tags
+                    .view(had[1].iter().copied())
+                    .local()
+                    .any(|tag| combined.contains(tag));
+            let lacking = if is_own { &lacking[..] } else { &[] };
             let had = had.map(|tags| {
                 Vec::from_iter(tags.into_iter().chain(lacking.iter().map(String::as_str)))
             });
@@ -114,8 +109,7 @@ impl Importer<'_> {
             }
             entries.extend(own.into_iter().map(|(host, own)| (&subscriber.identity, host, own)));
         }
-        self.report_precedence(&entries, has_host_settings);
-        self.with_keys(entries)
+        self.with_keys(entries, in_classes, devices)
     }
 
     /// Without `bootp-dynamic`, dnsmasq gives a BOOTP client only the address of a `dhcp-host`.
@@ -130,37 +124,20 @@ impl Importer<'_> {
         }
     }
 
-    /// Conditional settings are classes, which add up with the settings of a client's other host.
-    fn report_precedence(
-        &mut self,
-        entries: &[(&Identity, Host, Parameters)],
-        has_host_settings: bool,
-    ) {
-        let with_settings = entries.iter().filter(|(.., own)| *own != Parameters::default());
-        let shapes = BTreeSet::from_iter(
-            with_settings.map(|(identity, ..)| Vec::from_iter(identity.keys())),
-        );
-        let conditional = entries.iter().filter(|(.., own)| !own.when.is_empty());
-        for (_, host, _) in conditional.filter(|_| has_host_settings || shapes.len() > 1) {
-            self.report.changed(&host.place, &format!("host {}", host.name), CONDITIONAL);
-        }
-    }
-
     /// Returns the tags of `dhcp-host`, each after a `!`. A client that uses a subscriber's host has
-    /// none of them, so its settings need no class to test them. If a line combines them with a
-    /// subscriber's tag, only such a class can carry it over.
-    fn lacking_tags(&self, subscribers: &Subscribers) -> Vec<String> {
+    /// none of them, so its settings need no class to test them. The second set has the subscribers'
+    /// tags that a line combines with these; only such a class can carry that line over.
+    fn lacking_tags(&self, subscribers: &Subscribers) -> (Vec<String>, BTreeSet<String>) {
         let own = self.tags.of_hosts().filter(|tag| !subscribers.groups.contains_key(*tag));
         let own = BTreeSet::from_iter(own.map(str::to_owned));
         let derived = self.tags.with_derived(own.clone());
-        let mut filters =
+        let filters =
             self.options.filters().map(|(_, filter)| filter).chain(self.tags.rule_filters());
-        match filters
-            .any(|filter| filter.mentions(&derived) && filter.mentions(&subscribers.dependent))
-        {
-            true => Vec::new(),
-            false => own.iter().map(|tag| format!("!{tag}")).collect(),
-        }
+        let names = BTreeSet::from_iter(
+            filters.filter(|filter| filter.mentions(&derived)).flat_map(Filter::names),
+        );
+        let combined = names.into_iter().flat_map(|name| matching(&subscribers.dependent, name));
+        (own.iter().map(|tag| format!("!{tag}")).collect(), combined.cloned().collect())
     }
 
     /// Returns a subscriber's host with only its classes, and its tags without and with its own.
@@ -184,62 +161,6 @@ impl Importer<'_> {
         let classes = classes.into_iter().chain(groups.into_iter().cloned()).collect();
         (Host { classes, is_known: false, ..Host::new(&name, place) }, had)
     }
-
-    /// Defines a key for each kind of subscriber, and completes the hosts.
-    fn with_keys(&mut self, entries: Vec<(&Identity, Host, Parameters)>) -> Vec<Host> {
-        // The most specific key comes first. The flag is true if a value contains the separator.
-        let mut shapes: BTreeMap<(Reverse<usize>, Shape), (FileLine, bool)> = BTreeMap::new();
-        let rank =
-            |identity: &Identity| (Reverse(identity.len()), identity.keys().copied().collect());
-        for (identity, host, _) in &entries {
-            let (_, is_ambiguous) =
-                shapes.entry(rank(identity)).or_insert((host.place.clone(), false));
-            *is_ambiguous |=
-                identity.len() > 1 && identity.values().flatten().any(|octet| *octet == SEPARATOR);
-        }
-        let keys =
-            BTreeMap::from_iter(shapes.into_iter().filter_map(|(rank, (place, is_ambiguous))| {
-                let kind = self.define_key(&rank.1, is_ambiguous, &place)?;
-                Some((rank, (kind, is_ambiguous)))
-            }));
-        let mut hosts = Vec::new();
-        for (identity, mut host, own) in entries {
-            let Some((kind, is_ambiguous)) = keys.get(&rank(identity)) else {
-                self.report.missing(&host.place, &format!("host {}", host.name), NO_KEY);
-                continue;
-            };
-            host.keys.insert((*kind, key_value(identity, *is_ambiguous)));
-            self.settle_host(&mut host, own);
-            hosts.push(host);
-        }
-        hosts
-    }
-
-    /// Adds the key whose values [`key_value`] returns. `None` if there are too many keys.
-    fn define_key(
-        &mut self,
-        shape: &Shape,
-        is_ambiguous: bool,
-        place: &FileLine,
-    ) -> Option<KeyKind> {
-        let parts = shape.iter().flat_map(|kind| {
-            let field = Term::Field(kind.field());
-            [vec![SEPARATOR].into(), if is_ambiguous { field.hex(b":") } else { field }]
-        });
-        let name = Vec::from_iter(shape.iter().map(|kind| kind.name())).join("-");
-        let (value, place) = (Term::concat(parts.skip(1)), place.clone());
-        let key = Key { name, place, value, condition: Condition::ALWAYS, is_ipv6: false };
-        self.network.keys.add(key).ok().map(KeyKind::Named)
-    }
-}
-
-/// Joins the identifiers. If any of a key's values contains the separator, they are in hexadecimal.
-fn key_value(identity: &Identity, is_ambiguous: bool) -> Vec<u8> {
-    let part = |value: &Vec<u8>| match is_ambiguous {
-        true => hexadecimal(value).into_bytes(),
-        false => value.clone(),
-    };
-    Vec::from_iter(identity.values().map(part)).join(&SEPARATOR)
 }
 
 /// Returns the part of option 82 that all clients of a subscriber have.

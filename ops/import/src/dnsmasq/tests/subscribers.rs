@@ -100,7 +100,7 @@ fn excluded_and_ignored_subscribers_get_a_class() {
 
 #[test]
 fn subscribers_are_not_known() {
-    let lines = each(30, "dhcp-circuitid=set:c#,flat#\ndhcp-option=tag:c#,42,@");
+    let lines = each(70, "dhcp-circuitid=set:c#,flat#\ndhcp-option=tag:c#,42,@");
     let host = "dhcp-host=2:0:0:0:0:1,desk\ndhcp-option=tag:known,26,9000\n";
     check_lines(
         &[SHARED, &lines, host],
@@ -216,4 +216,20 @@ fn an_ordinary_tag_keeps_its_class() {
     let lines = each(30, "dhcp-circuitid=set:c#,flat#\ndhcp-option=tag:c#,42,@");
     let office = "dhcp-circuitid=set:office,eth0\ndhcp-option=tag:office,26,1400";
     check_lines(&[SHARED, &lines, office], &["match = 'relay.circuit-id = \"eth0\"'", EXACT]);
+}
+
+#[test]
+fn settings_that_another_host_would_hide_become_classes() {
+    let circuits = |count| each(count, "dhcp-circuitid=set:c#,flat#\ndhcp-option=tag:c#,42,@");
+    let modems = |count| each(count, "dhcp-remoteid=set:m#,modem#\ndhcp-option=tag:m#,26,10#");
+    let [circuit, modem] =
+        [r#"["circuit=flat7"],"classes":["c7"]}"#, r#"["remote=modem7"],"classes":["m7"]}"#];
+    check_lines(&[SHARED, &circuits(13), &modems(13)], &[circuit, modem, EXACT]);
+    check_lines(&[SHARED, &circuits(13), "dhcp-host=2:0:0:0:0:1,5m"], &[circuit, EXACT]);
+    let first = "value = \"relay.circuit-id\"\n\n# dnsmasq.conf:604\n[[key]]";
+    check_lines(&[SHARED, &circuits(300), &modems(13)], &[first, modem, EXACT]);
+    check_lines(
+        &[SHARED, &circuits(300), &modems(300)],
+        &["NOT CARRIED OVER", "host c0 and others"],
+    );
 }
