@@ -72,6 +72,8 @@ struct Importer<'s> {
     flex_options: FlexOptions,
     /// True if the hook `limits` is loaded.
     has_limits: bool,
+    /// True if the review already explains `relay6[0]`.
+    has_relay_note: bool,
     out: Output,
 }
 
@@ -87,6 +89,7 @@ impl<'s> Importer<'s> {
             unlisted_flex_id: None,
             flex_options: FlexOptions::default(),
             has_limits: false,
+            has_relay_note: false,
             out: Output::default(),
         }
     }

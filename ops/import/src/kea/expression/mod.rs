@@ -27,8 +27,9 @@ const NUMBER_FUNCTIONS: [(&str, u8, i64); 4] =
 const WRONG_LENGTH: &str = "This expression converts octets to text. If they do not have the length \
     of that number or of an IPv4 address, the text is now empty. Kea abandoned the whole \
     expression instead, or wrote an IPv6 address. Check that clients always send this length.";
-const NEAREST_RELAY: &str = "This expression reads an option that relay agents add. If several relay \
-    agents add the option, Leasehold uses the value from the relay agent closest to the client.";
+const NEAREST_RELAY: &str = "This expression, and any other with `relay6[0]`, reads an option that \
+    relay agents add. If several relay agents add the option, Leasehold uses the value from the \
+    relay agent closest to the client.";
 
 /// The reader of one expression.
 pub(super) struct ExpressionReader<'t> {
@@ -69,11 +70,15 @@ impl Importer<'_> {
         if !reader.rest.trim().is_empty() {
             return Err(format!("Unexpected `{}`.", start(reader.rest.trim())));
         }
-        let notes =
-            [(reader.needs_length, WRONG_LENGTH), (text.contains("relay6[0]"), NEAREST_RELAY)];
+        let reads_relay = text.contains("relay6[0]");
+        let notes = [
+            (reader.needs_length, WRONG_LENGTH),
+            (reads_relay && !self.has_relay_note, NEAREST_RELAY),
+        ];
         for (_, advice) in notes.into_iter().filter(|(applies, _)| *applies) {
             self.report.changed(&setting.node.place, &setting.shown(), advice);
         }
+        self.has_relay_note |= reads_relay;
         Ok(result)
     }
 }

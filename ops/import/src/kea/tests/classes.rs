@@ -125,3 +125,11 @@ fn differences_between_the_subnets_of_a_network_are_reported() {
     let host = json!({"circuit-id": "'a'", "ip-address": "10.0.1.7", "boot-file-name": "a"});
     check(&site(json!([]), json!({"reservations": [host]})), &["Further devices"]);
 }
+
+#[test]
+fn the_choice_of_the_relay_agent_is_reported_once() {
+    let classes = ["a", "b"]
+        .map(|name| json!({"name": name, "test": format!("relay6[0].option[18].hex == '{name}'")}));
+    let config = json!({"Dhcp6": {"client-classes": classes}});
+    check(&config.to_string(), &["closest to the client", "== 'a'", "!== 'b'"]);
+}
