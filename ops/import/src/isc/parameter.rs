@@ -149,7 +149,11 @@ impl Importer<'_> {
 
     /// Reports a statement that has no key in network.toml.
     pub(super) fn without_key(&mut self, statement: &Statement<'_>) {
-        let (weight, advice) = advice::statement(&statement.word(0), &statement.word(1));
+        let (weight, advice) = match (&statement.word(0)[..], &statement.word(1)[..]) {
+            // This is another spelling of `allow leasequery`.
+            (word @ "leasequery", "on" | "true") => advice::permit(word),
+            (first, second) => advice::statement(first, second),
+        };
         self.report.add(weight, &statement.place, &statement.shown(), advice);
     }
 
