@@ -30,8 +30,7 @@ function jsonOrText(text) {
  * Reads a computed value as `optionText` shows it. Any other text is a constant.
  * @param {string} text
  */
-export const computedOrText = (text) =>
-  /^\{.*"compute"\s*:/.test(text) ? jsonOrText(text) : text;
+export const computedOrText = (text) => (/^\{.*"compute"\s*:/.test(text) ? jsonOrText(text) : text);
 
 /**
  * Text that does not fit the option is passed on as it is, so that the member explains the error.
