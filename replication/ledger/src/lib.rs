@@ -91,14 +91,12 @@ pub use log::merge::{
     CONFLICTS_LEN_MAX, CommittedBinding, Conflict, FirstTransaction, JournalKind, JournalRecord,
     Merge, Merged, RunningTime, merged_sequence,
 };
-pub use settings::classes::{
-    Class, ClassFamily, Condition, FAILS, Field, HOLDS, LeaseTimeOverrides, Part, Question, Step,
-    Test,
-};
+pub use settings::classes::{Class, ClassFamily, LeaseTimeOverrides};
 pub use settings::client_rules::{
     Authoritative, Boot, BootpService, ClientRules, MessageRates, PacketRules, VendorClass,
 };
 pub use settings::conditionals::{Conditional, Conditional6};
+pub use settings::conditions::{Condition, FAILS, Field, HOLDS, Part, Question, Step, Test};
 pub use settings::description::SubnetDescription;
 pub use settings::dns::{
     DnsKey, DnsKeyAlgorithm, DnsSettings, DnsZone, IP6_ARPA, KerberosAccount, NameOwnership,

@@ -3,6 +3,7 @@
 pub(crate) mod classes;
 pub(crate) mod client_rules;
 pub(crate) mod conditionals;
+pub(crate) mod conditions;
 pub(crate) mod description;
 pub(crate) mod dns;
 pub(crate) mod keys;
