@@ -82,7 +82,7 @@ fn has_default_route(routes: &OptionValue) -> bool {
     // The results of a computed value are unknown here.
     !routes.computed.is_empty()
         || ClasslessRoutes::decode(&routes.data)
-            .is_ok_and(|mut routes| routes.any(|it| it.width == 0))
+            .is_ok_and(|mut routes| routes.any(|route| route.width == 0))
 }
 
 #[cfg(test)]

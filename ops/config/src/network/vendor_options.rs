@@ -79,7 +79,7 @@ pub(super) fn are_configured(settings: &Settings) -> bool {
 fn values(settings: &Settings) -> impl Iterator<Item = (VendorOption, &[u8], bool)> {
     use VendorOption::{V4, V6};
     let ipv4 = all_options(settings).filter(|it| u16::from(it.code) == V4.code());
-    let ipv6 = settings.all_options6().filter(|it| it.code == V6.code());
+    let ipv6 = settings.all_options6().filter(|option| option.code == V6.code());
     ipv4.map(|it| (V4, &*it.data, it.merges)).chain(ipv6.map(|it| (V6, &*it.data, it.merges)))
 }
 

@@ -104,7 +104,7 @@ impl Index6 {
             let alike = places.filter_map(|(subnet, _, place)| {
                 settings.subnets.get(*subnet)?.reservations.get(*place)
             });
-            found.extend(alike.filter(|it| HostKey::of(&it.key) == Some(key)));
+            found.extend(alike.filter(|reserved| HostKey::of(&reserved.key) == Some(key)));
         }
         found
     }

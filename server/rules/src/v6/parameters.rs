@@ -109,7 +109,7 @@ pub(super) fn options<'c, 'm: 'c>(
             *option = Cow::Owned(with_results(option, vendor, &inputs));
         }
     }
-    let vendor_class = missing_vendor_class(request.message, found.iter().map(|it| &**it));
+    let vendor_class = missing_vendor_class(request.message, found.iter().map(|option| &**option));
     found.extend(vendor_class.map(Cow::Borrowed));
     found.retain(|option| is_sent(option));
     found

@@ -73,7 +73,7 @@ impl<'a> Transfer<'a> {
         let oldest = quota
             .others_with_mac()
             .filter(|it| device.holds(it, context.settings()))
-            .filter_map(|it| Transfer::at(it.address.ip, request, link, context, offers))
+            .filter_map(|lease| Transfer::at(lease.address.ip, request, link, context, offers))
             .filter(|it| {
                 it.choice.reservation.is_none() && it.earlier.state == BindingState::Active
             })
