@@ -21,6 +21,7 @@ ASKED = bytes([1, 3, 6, 12, 15, 26, 42, 43, 66, 67, 121, 224])
 M1, M2 = {"mac": "00:00:5e:00:53:01"}, {"mac": "00:00:5e:00:53:02"}
 R2, IPXE = {"relay": "198.51.100.1"}, {77: b"iPXE"}
 PHONE = {60: b"Phone"}
+PADDING, ENTERPRISE = bytes.fromhex("0000000003010101"), (32473).to_bytes(4, "big")
 SILENCE = {"address": None}
 # The review must name a line, instead of a reply that is the same.
 NAMED = "named"
@@ -42,6 +43,11 @@ CASES = {
     "boot-in-pool.conf": [({}, {"server-name": b"depot", "next-server": "192.0.2.9", "file": b"loader.0"})],
     "copied/dhcpd.conf": [({}, {})],
     "default-dns-domain.conf": [({81: b"\0\0\0desk.office.example."}, {81: b"\3\xff\xffdesk.lab.example"})],
+    "enterprise-parts.conf": [
+        ({55: b"\x7d"} | IPXE, {125: PADDING}),
+        ({55: b"\x7d"}, {125: PADDING + ENTERPRISE + b"\3\2\1m"}),
+        ({55: b"\x7d", 12: b"a"} | IPXE, {125: PADDING + ENTERPRISE + b"\3\1\1a"}),
+    ],
     "group-around-subnet.conf": [(M1, {3: ip("192.0.2.1")})],
     "host-elsewhere.conf": [(R2 | M1, {3: ip("198.51.100.1"), "file": b""}), (M1 | {"relay": "203.0.113.1"}, SILENCE)],
     "host-lease-time.conf": [(M1, seconds(7200)), (M2 | {60: b"Loader"}, seconds(4000))],
@@ -83,11 +89,12 @@ CASES = {
     "match-twice.conf": [({60: b"Phone"}, {42: None}), (M1, {42: None})],
     "option-spaces.conf": [
         ({43: b"\1\1x"}, {"file": b""}),
-        ({124: (32473).to_bytes(4, "big") + b"\2\1x"}, {"file": b"enterprise"}),
+        ({124: ENTERPRISE + b"\2\1x"}, {"file": b"enterprise"}),
         ({200: b"\1\1x"}, {"file": b"late"}),
     ],
     "pattern-before-nul.conf": [(line(2, b"sw1\0\7"), {"file": b"switch"}), (line(2, b"sw10"), {"file": b""})],
     "plain.conf": [({82: b"\1\2p1\2\2sw"}, {})] * 30,
+    "reply-variable.conf": [(IPXE, {"file": b"iPXE", 67: None})],
     "routes-signed.conf": [({}, {121: bytes.fromhex("18cb0071c0000201")})],
     "subclass-block.conf": [
         (M1, SILENCE),
@@ -95,6 +102,7 @@ CASES = {
         (R2 | M2, SILENCE),
         ({60: b"Phone", 77: b"x"}, {"file": b"second.img"}),
     ],
+    "switch-on-variable.conf": [(IPXE, {"file": b"default", "server-name": b"label"})],
     "unasked.conf": [({55: bytes([1, 3, 6])}, {26: None, 67: None})],
     "vendor-parts.conf": [(M1, {43: b"\1\4leaf\3\4http"})],
     "vendor-space-in-class.conf": [({60: b"Radio"}, {43: bytes.fromhex("f104c0000209")})],

@@ -1,12 +1,14 @@
 """Configurations of dnsmasq."""
 
+import subscribers
 from packets import SERVER
-from sites import CIRCUITS, MAKERS, USERS, VENDORS, Site
+from sites import CIRCUITS, DIRECT, MAKERS, USERS, VENDORS, Site
 
 FILE = "dnsmasq.conf"
 IMPORT = ["dnsmasq", FILE, "--address", f"eth0={SERVER}/24"]
-COMMAND = ["dnsmasq", "--no-daemon", f"--conf-file={FILE}", "--dhcp-leasefile=leases", "--no-resolv"]
+COMMAND = ["dnsmasq", "--no-daemon", f"--conf-file=served/{FILE}", "--dhcp-leasefile=leases", "--no-resolv"]
 READY = "cleared cache"
+BOOT = ("file", "server-name", "next-server", 66, 67)
 
 
 class Configuration(Site):
@@ -22,36 +24,76 @@ class Configuration(Site):
         for _ in range(random.randint(0, 7)):
             self.host()
         if self.chance(0.8):
-            self.add(f"dhcp-option=option:router,{self.address()}")
+            self.add(f"dhcp-option=option:router,{self.address()}", 3)
+        self.has_own_addresses = bool(self.subscribers) and self.chance(0.7)
+        if self.subscribers:
+            self.tag_per_subscriber()
         for subnet in self.subnets:
             self.subnet(subnet)
         for number in range(self.pick([0, 0, 1, 2])):
             self.add(f"tag-if=set:i{number},{self.filter(self.tags + self.of_ranges)}")
             self.of_ranges.append(f"i{number}")
         if self.chance(0.15):
-            self.add(f"dhcp-ignore={self.filter(self.tags)}", "address")
-        if len(self.subnets) > 2 and self.chance(0.3):
+            self.add(f"dhcp-ignore={self.pick([self.filter(self.tags), 'tag:!known'])}")
+        if len(self.subnets) > 2 and not {DIRECT, subscribers.SUBNET} & {*self.subnets[1:3]} and self.chance(0.3):
             self.add(f"shared-network={self.subnets[1]}.1,{self.subnets[2]}.0")
             self.subnets.pop(2)
-            self.homes = {mac: [it for it in homes if it in self.subnets] for mac, homes in self.homes.items()}
+            self.homes = {mac: [home for home in homes if home in self.subnets] for mac, homes in self.homes.items()}
         for _ in range(random.randint(2, 14)):
             self.option()
         self.boots(random.randint(0, 3))
         if self.chance(0.25):
             for number in range(12):
                 self.host_with_own_tag(f"own{number}")
+        if self.subscribers:
+            self.subscriber_settings()
+
+    def tag_per_subscriber(self) -> None:
+        kind, has_plans = self.pick(["circuitid", "circuitid", "remoteid", "mac"]), self.chance(0.3)
+        for subscriber in self.subscribers:
+            key = subscriber.circuit() if kind == "circuitid" else subscriber.modem
+            is_text = kind == "circuitid" and not subscriber.is_binary
+            self.add(f"dhcp-{kind}=set:{subscriber.name},{key.decode() if is_text else key.hex(':')}")
+            if has_plans:
+                self.add(f"tag-if=set:{['basic', 'gold'][subscriber.number % 2]},tag:{subscriber.name}")
+        self.tags += ["gold"] * has_plans + [self.subscribers[-1].name] * self.chance(0.2)
+
+    def range_per_subscriber(self) -> None:
+        time, has_range_tags = self.time(), self.chance(0.3)
+        for subscriber in self.subscribers:
+            tags = f"tag:{subscriber.name}" + f",set:at-{subscriber.name}" * has_range_tags
+            self.add(
+                f"dhcp-range={tags},{subscriber.address},{subscriber.address},{self.netmask(subscribers.SUBNET)},{time}"
+            )
+            if has_range_tags:
+                with self.declaration("subscriber", self.macs_of(subscriber)):
+                    self.add(f"dhcp-option=tag:at-{subscriber.name},option:router,{self.address()}", 3)
+
+    def subscriber_settings(self) -> None:
+        codes, has_boot_file = self.some([3, 6, 42], 2), self.chance(0.5)
+        for subscriber in self.subscribers:
+            with self.declaration("subscriber", self.macs_of(subscriber)):
+                for code in codes:
+                    prefix = self.prefix() if self.chance(1 / len(self.subscribers)) else ""
+                    self.add(f"dhcp-option=tag:{subscriber.name},{prefix}{code},{self.address()}", code)
+                if has_boot_file:
+                    self.own_boot_file(subscriber.name)
 
     def host_with_own_tag(self, tag: str) -> None:
         subnet = self.pick(self.subnets) if self.chance(0.7) else None
-        mac, name = self.named_mac(subnet), self.word()
-        self.add(f"dhcp-host={mac},set:{tag},{name}", mac)
-        if subnet:
-            self.add(f"host-record={name},{self.fixed_address(subnet)}")
-        self.add(f"dhcp-option=tag:{tag},{self.prefix()}{self.pick([3, 6, 42])},{self.address()}")
+        mac, name, code = self.named_mac(subnet), self.word(), self.pick([3, 6, 42])
+        with self.declaration("host", [mac]):
+            self.add(f"dhcp-host={mac},set:{tag},{name}", 12)
+            if subnet:
+                self.add(f"host-record={name},{self.fixed_address(subnet)}")
+            self.add(f"dhcp-option=tag:{tag},{self.prefix()}{code},{self.address()}", code)
+            self.own_boot_file(tag)
+
+    def own_boot_file(self, tag: str) -> None:
         # With both forms in one file, dnsmasq sends option 67 twice.
         is_option = not any(line.startswith("dhcp-boot") for line in self.lines)
         start = f"dhcp-option=tag:{tag},67" if is_option else f"dhcp-boot=tag:{tag}"
-        self.add(f"{start},{self.word()}.efi")
+        self.add(f"{start},{self.word()}.efi", *BOOT)
 
     def filter(self, tags):
         chosen = self.random.sample(tags, self.pick([1, 1, 1, 2]))
@@ -63,17 +105,19 @@ class Configuration(Site):
     def matcher(self, tag):
         self.tags.append(tag)
         for _ in range(self.pick([1, 1, 2])):
-            self.add(self.pick([
-                f"dhcp-vendorclass=set:{tag},{self.pick(VENDORS)[: self.pick([5, 30])]}",
-                f"dhcp-vendorclass={tag},Arch",
-                f"dhcp-userclass=set:{tag},{self.pick(USERS)}",
-                f"dhcp-match=set:{tag},option:client-arch,{self.pick('079')}",
-                f"dhcp-match=set:{tag},77",
-                f'dhcp-match=set:{tag},60,"{self.pick(VENDORS)}"',
-                f"dhcp-mac=set:{tag},{self.pick(MAKERS)}:*:*:*",
-                f"dhcp-circuitid=set:{tag},{self.pick(CIRCUITS)}",
-                f"dhcp-name-match=set:{tag},{self.pick(['desk', 'till*'])}",
-            ]))
+            self.add(
+                self.pick([
+                    f"dhcp-vendorclass=set:{tag},{self.pick(VENDORS)[: self.pick([5, 30])]}",
+                    f"dhcp-vendorclass={tag},Arch",
+                    f"dhcp-userclass=set:{tag},{self.pick(USERS)}",
+                    f"dhcp-match=set:{tag},option:client-arch,{self.pick('079')}",
+                    f"dhcp-match=set:{tag},77",
+                    f'dhcp-match=set:{tag},60,"{self.pick(VENDORS)}"',
+                    f"dhcp-mac=set:{tag},{self.pick(MAKERS)}:*:*:*",
+                    f"dhcp-circuitid=set:{tag},{self.pick(CIRCUITS)}",
+                    f"dhcp-name-match=set:{tag},{self.pick(['desk', 'till*'])}",
+                ])
+            )
 
     def time(self):
         return self.pick([str(self.seconds()), "45m", "12h", "1d", "30", "infinite"])
@@ -86,26 +130,32 @@ class Configuration(Site):
             tag = self.pick(["h1", "h2", self.tags[-1] if len(self.tags) > 2 else "h1"])
             self.tags += [tag] * (tag not in self.tags)
             fields.append(f"set:{tag}")
-        addresses = [self.fixed_address(subnet)] if subnet else []
-        fields += addresses
+        fields += [self.fixed_address(subnet)] if subnet else []
         for value, probability in ((self.word(), 0.5), (self.time(), 0.3), ("ignore", 0.07)):
             fields += [value] * self.chance(probability)
-        self.add("dhcp-host=" + ",".join(fields), *addresses)
+        with self.declaration("host", [mac]):
+            self.add("dhcp-host=" + ",".join(fields), 12, 51)
 
     def subnet(self, subnet):
+        with self.declaration("subnet", subnet=subnet):
+            has_own_addresses = subnet == subscribers.SUBNET and self.has_own_addresses
+            if has_own_addresses:
+                self.range_per_subscriber()
+            self.common_ranges(subnet, is_required=not has_own_addresses)
+
+    def common_ranges(self, subnet: str, is_required: bool) -> None:
         ranges = self.ranges(subnet)
-        if not ranges or self.chance(0.1):
+        if is_required and not ranges or self.chance(0.1):
             ranges.append((f"{subnet}.0", "static"))
         for first, last in ranges:
             fields = [self.filter(self.tags)] * self.chance(0.3)
             if self.chance(0.6):
                 self.of_ranges.append(f"r{self.number()}")
                 fields.append(self.pick(["set:", ""]) + self.of_ranges[-1])
-            fields += [first, last] + ["255.255.255.0"] * (subnet != "10.255.0" or self.chance(0.5))
-            # Without a line for the router, dnsmasq names the relay agent, and the review says so.
-            self.add("dhcp-range=" + ",".join(fields + [self.time()] * self.chance(0.8)), 3)
+            fields += [first, last] + [self.netmask(subnet)] * (subnet != DIRECT or self.chance(0.5))
+            self.add("dhcp-range=" + ",".join(fields + [self.time()] * self.chance(0.8)))
         if self.chance(0.15):
-            self.add(f"domain={self.word()}.example,{subnet}.0/24")
+            self.add(f"domain={self.word()}.example,{self.prefix_of(subnet)}")
 
     def option(self):
         text, code = self.pick([
@@ -115,6 +165,7 @@ class Configuration(Site):
             (f"option:dns-server,{self.address()},0.0.0.0", 6),
             (f"option:domain-name,{self.word()}.example", 15),
             (f"option:ntp-server, {self.address()}", 42),
+            (f"12,{self.word()}", 12),
             (f"26,{1300 + self.number()}", 26),
             (f"option:classless-static-route,203.0.113.0/24,{self.address()}", 121),
             (f"option:domain-search,{self.word()}.example", 119),
@@ -127,13 +178,13 @@ class Configuration(Site):
             (f"vendor:{self.pick(['Phone', 'MSFT', 'Radio'])},{self.number() % 254 + 1},{self.word()}", 43),
         ])
         is_forced = self.chance(0.1)
-        self.add(f"dhcp-option{'-force' * is_forced}={self.prefix()}{text}", *[code] * is_forced)
+        self.add(f"dhcp-option{'-force' * is_forced}={self.prefix()}{text}", code)
 
     def boots(self, count):
         by_options = self.chance(0.2)
         for _ in range(count):
             if by_options:
-                self.add(f"dhcp-option={self.prefix()}{self.pick(['66', 'option:bootfile-name'])},{self.word()}")
+                self.add(f"dhcp-option={self.prefix()}{self.pick(['66', 'option:bootfile-name'])},{self.word()}", *BOOT)
             else:
                 servers = self.pick(["", f",{self.word()}", f",,{self.address()}", f",{self.word()},{self.address()}"])
-                self.add(f"dhcp-boot={self.prefix()}{self.word()}.efi{servers}")
+                self.add(f"dhcp-boot={self.prefix()}{self.word()}.efi{servers}", *BOOT)

@@ -30,6 +30,8 @@ interfaces = ["eth0"]
 """
 XIDS = itertools.count(1)
 PATIENCE = 60
+# The interval at which a server that has not replied is checked for being idle.
+IDLE_SECONDS = 0.01
 
 
 class Failure(Exception):
@@ -69,6 +71,7 @@ class Machine:
         ip(inside, *self.inside)
         self.wire = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(0x0800))
         self.wire.bind((wire, 0))
+        self.server: subprocess.Popen | None = None
 
     @contextlib.contextmanager
     def running(self, command, folder, ready):
@@ -77,12 +80,13 @@ class Machine:
         environment = os.environ | {"KEA_PIDFILE_DIR": str(folder), "KEA_LOCKFILE_DIR": str(folder)}
         with log.open("w") as out:
             process = subprocess.Popen(self.inside + command, cwd=folder, env=environment, stdout=out, stderr=out)
+        outer, self.server = self.server, process
         try:
             end = time.monotonic() + PATIENCE
             while ready not in log.read_text(errors="replace"):
                 if process.poll() is not None or time.monotonic() > end:
                     raise Failure(f"{command[0]} does not start:\n{log.read_text(errors='replace')[-1000:]}")
-                time.sleep(0.005)
+                time.sleep(0.02)
             yield
         except Failure as failure:
             if process.poll() is not None:
@@ -92,6 +96,7 @@ class Machine:
         finally:
             process.kill()
             process.wait()
+            self.server = outer
 
     def exchange(self, messages, wait):
         """Sends a message of each client. Returns the replies, with None where there is none."""
@@ -104,6 +109,33 @@ class Machine:
             if reply and reply[0] in xids:
                 replies[reply[0]] = reply[1]
         return [replies.get(xid) for xid in xids]
+
+    def reply(self, client: packets.Client, options: dict[int, bytes], wait: float = 0) -> dict | None:
+        """Sends one message. There is no reply if `wait` seconds have passed, and the server has been idle twice."""
+        xid, start, idle = next(XIDS), time.monotonic(), 0
+        self.wire.send(client.frame(xid, options))
+        while (waited := time.monotonic() - start) < PATIENCE:
+            if select.select([self.wire], [], [], max(IDLE_SECONDS, wait - waited))[0]:
+                if (reply := packets.parse(self.wire.recv(4096))) and reply[0] == xid:
+                    return reply[1]
+            elif idle == 2:
+                return None
+            else:
+                idle = idle + 1 if self.is_idle() else 0
+        raise Failure(f"the server is still busy with {client}")
+
+    def has_stopped(self) -> bool:
+        return self.server is not None and self.server.poll() is not None
+
+    def is_idle(self) -> bool:
+        """False while a thread of the server runs or waits for the CPU, so that a busy machine causes no silence."""
+        if self.has_stopped():
+            raise Failure("the server has stopped")
+        for thread in os.scandir(f"/proc/{self.server.pid}/task"):
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError), open(f"{thread.path}/stat", "rb") as stat:
+                if stat.read().rpartition(b") ")[2][:1] in (b"R", b"D"):
+                    return False
+        return True
 
     def offers(self, clients, wishes, wait):
         """Sends DHCPDISCOVERs, in which each client asks for the address of an earlier reply."""
@@ -128,7 +160,7 @@ class Machine:
             command, cwd=folder, env=environment, input=stdin, capture_output=True, text=True, check=False
         )
         if done.returncode:
-            raise Failure(f"`leasehold {' '.join(arguments)}` fails:\n{done.stdout}{done.stderr}")
+            raise Failure(f"`leasehold {' '.join(arguments)}` fails:\n{done.stdout}{done.stderr[:1000]}")
         return done.stdout
 
     @contextlib.contextmanager
@@ -159,6 +191,12 @@ class Machine:
             if time.monotonic() > end:
                 raise Failure("the member has no free addresses")
             time.sleep(0.05)
+
+
+def has_lost_quorum(folder: Path) -> bool:
+    """A server that is starved of CPU time loses its quorum, and then refuses changes and shortens leases."""
+    log = folder / f"{Path(LEASEHOLD).name}.log"
+    return log.exists() and "contact_lost" in log.read_text(errors="replace")
 
 
 def open_findings(folder):

@@ -203,7 +203,8 @@ pub(crate) const PARTS: &[Part] = &[
         about: "imported configurations give the replies of dhcpd, Kea and dnsmasq",
         steps: &[
             Script("cases", "python3 -B tests/differential/cases.py"),
-            Script("generated", "python3 -B tests/differential/run.py --count 2"),
+            Script("generated", "python3 -B tests/differential/run.py --count 4"),
+            Script("planted", "python3 -B tests/differential/planted.py"),
         ],
         ..SYSTEM
     },
@@ -431,11 +432,11 @@ pub(crate) const PARTS: &[Part] = &[
     },
     Part {
         name: "imports",
-        about: "2,100 generated configurations (IMPORT_COUNT, IMPORT_SEED)",
+        about: "3,000 generated configurations (IMPORT_COUNT, IMPORT_SEED)",
         steps: &[Script(
             "imports",
-            "python3 -B tests/differential/run.py --servers dhcpd kea dnsmasq --screen \
-             --count ${IMPORT_COUNT:-700} --seed ${IMPORT_SEED:-1}",
+            "python3 -B tests/differential/run.py --servers dhcpd kea dnsmasq \
+             --count ${IMPORT_COUNT:-1000} --seed ${IMPORT_SEED:-1}",
         )],
         profile: "dev",
         ..LONG_AS_ROOT

@@ -55,7 +55,7 @@ class Machine(lab.Machine):
         frames = {xid: message.frame(xid) for xid, message in zip(xids, messages, strict=True)}
         pending = {xid for xid, is_awaited in zip(xids, awaited, strict=True) if is_awaited}
         due, end = xids, time.monotonic() + patience
-        while due and time.monotonic() < end:
+        while due and time.monotonic() < end and not self.has_stopped():
             for xid in due:
                 self.wire.send(frames[xid])
             while select.select([self.wire], [], [], RETRANSMIT_SECONDS if pending else 0)[0]:

@@ -33,6 +33,9 @@ class Client:
     def requests(self, code: int) -> bool:
         return (code,) in struct.iter_unpack("!H", dict(self.options)[p.OPTION_REQUEST])
 
+    def option(self, code: int) -> bytes | None:
+        return dict(self.options).get(code)
+
     def line_id(self, code: int) -> bytes:
         """Returns a value of this relay option that no other client has."""
         return (ENTERPRISE.to_bytes(4) if code == p.REMOTE_ID else b"") + f"line-{self.mac.hex()}".encode()

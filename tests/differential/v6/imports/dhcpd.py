@@ -4,10 +4,11 @@ import contextlib
 from collections.abc import Iterator
 from ipaddress import IPv6Network
 
+import values
 from v6 import packets as p
-from v6.imports.clients import ENTERPRISE, LINK_LAYER_ADDRESS, Client, with_length
-from v6.imports.outcome import PREFERENCE
+from v6.imports.clients import ENTERPRISE, LINK_LAYER_ADDRESS, USER_CLASS, VENDOR_CLASS, Client, with_length
 from v6.imports.site import ARCHITECTURES, TIERS, USERS, VENDORS, Site
+from values import Value
 
 FILE = "dhcpd6.conf"
 IMPORT = ["isc-dhcpd", "-6", FILE]
@@ -24,6 +25,15 @@ option acme.file code 1 = text;
 option acme.server code 2 = ip6-address;
 option vsio.acme code {ENTERPRISE} = encapsulate acme;"""
 RELAY_OPTIONS = {p.INTERFACE_ID: "interface-id", p.REMOTE_ID: "remote-id", p.SUBSCRIBER_ID: "subscriber-id"}
+TEXT_OPTIONS = {"dhcp6.bootfile-url": 59, "dhcp6.site-text": 1000, "acme.file": 17}
+REMOTE_ID = Value("v6relay(1, option dhcp6.remote-id)", lambda client: client.line_id(p.REMOTE_ID))
+FIELDS = [
+    REMOTE_ID,
+    Value("option dhcp6.client-id", lambda client: client.duid),
+    Value("option dhcp6.user-class", lambda client: client.option(USER_CLASS)),
+    Value("option dhcp6.vendor-class", lambda client: client.option(VENDOR_CLASS)),
+    Value("v6relay(1, option dhcp6.subscriber-id)", lambda client: TIERS[client.number % 2].encode(), is_text=True),
+]
 
 
 class Configuration(Site):
@@ -31,6 +41,7 @@ class Configuration(Site):
         super().__init__(name, seed)
         self.classes: list[str] = []
         self.is_stateless = self.chance(0.05)
+        self.language = values.Dhcpd(self, FIELDS, self.clients)
         for line in HEAD.splitlines() + self.some(["option dhcp6.rapid-commit;", "dhcpv6-set-tee-times on;"], 2):
             self.add(line)
         if not self.quirk(0.7):
@@ -39,6 +50,8 @@ class Configuration(Site):
         for _ in self.times(3):
             with self.maybe_grouped():
                 self.declare_class()
+        if self.subscribers:
+            self.subscriber_classes()
         left = self.random.sample(self.subnets, len(self.subnets))
         while left:
             count = 2 if self.quirk(0.35) or self.chance(0.05) else 1
@@ -73,6 +86,8 @@ class Configuration(Site):
     def condition(self, depth: int = 0) -> str:
         if depth == 0 and self.chance(0.25):
             return f"(({self.condition(1)}) {self.pick(['and', 'or'])} ({self.condition(1)}))"
+        if self.chance(0.3):
+            return self.pick(["{}", "{}", "not ({})"]).format(self.language.test())
         user = self.pick(USERS)
         return self.pick([
             f"option dhcp6.user-class = {with_length(user).hex(':')}",
@@ -92,11 +107,61 @@ class Configuration(Site):
             if not self.chance(conditions):
                 self.add(self.parameter())
                 continue
-            heads = [f"if {self.condition()}", *self.some([f"elsif {self.condition()}"], 1), *self.some(["else"], 1)]
-            for head in heads:
-                self.add(f"{head} {{")
-                self.statements(2, conditions / 3)
-                self.add("}")
+            first, inner = len(self.current.values), conditions / 3
+            heads = self.switch(inner) if self.chance(0.3) else self.branches(inner)
+            if any("known" in head for head in heads):
+                self.known_values += self.current.values[first:]
+
+    def branches(self, conditions: float) -> list[str]:
+        heads = [f"if {self.condition()}", *self.some([f"elsif {self.condition()}"], 1), *self.some(["else"], 1)]
+        for head in heads:
+            self.add(f"{head} {{")
+            self.statements(2, conditions)
+            self.add("}")
+        return heads
+
+    def switch(self, conditions: float) -> list[str]:
+        head, labels = self.language.switch()
+        self.add(f"{head} {{")
+        for label in labels:
+            self.add(label)
+            self.statements(2, conditions)
+            if self.chance(0.8) or label == labels[-1]:
+                self.add("break;")
+        self.add("}")
+        return [head]
+
+    def computed(self) -> str:
+        name, code = self.pick(list(TEXT_OPTIONS.items()))
+        word = "http://boot.example/" * (code == 59) + self.word(code)
+        # In the value of an option, dhcpd reads most other options from the reply.
+        fields = FIELDS if self.quirk(0.2) else [field for field in FIELDS if "-class" not in field.text]
+        value = self.pick(
+            [values.Dhcpd(self, fields, self.clients).name(word).text] * 4 + [f'concat("{word}", "/loader")']
+        )
+        if "option" in value:
+            self.current.values.append((code, None))
+        if self.current.kind == "global" and self.quirk(0.2):
+            variable = f"item{self.number()}"
+            return f"set {variable} = {value}; option {name} = {variable};"
+        return f"option {name} = {value};"
+
+    def subscriber_classes(self) -> None:
+        language, has_subclasses = self.language, self.chance(0.5)
+        tail = language.suffix(REMOTE_ID, 12)
+        key = self.pick([REMOTE_ID, tail, language.substring(REMOTE_ID, 9, 12), language.digits(tail, 16, 32, "-")])
+        if has_subclasses:
+            self.classes.append("plan")
+            with self.section("class", 'class "plan"'):
+                self.add(f"match {key.text};")
+                self.statements(2)
+        for number, subscriber in enumerate(self.subscribers):
+            constant = language.literal(key.of(subscriber))
+            with self.section("class", f'subclass "plan" {constant}' if has_subclasses else f'class "s{number}"'):
+                self.subscriber_values[subscriber] = self.current.values
+                if not has_subclasses:
+                    self.add(f"match if {key.text} = {constant};")
+                self.add(f'option dhcp6.bootfile-url "http://boot.example/{self.word(59)}";')
 
     def valid(self) -> int:
         seconds = super().valid()
@@ -116,6 +181,8 @@ class Configuration(Site):
             lambda: f'{self.pick(["option", "supersede"])} dhcp6.site-text "{self.word(1000)}";',
             lambda: f"option dhcp6.site-route 1 {self.pick(['::', '::1', 'fd00::'])} {self.address(1001)};",
             lambda: f'option acme.file "{self.word(17)}";',
+            self.computed,
+            self.computed,
             lambda: f"option acme.server {self.address(17)};",
             lambda: self.pick(["max-lease-time 600;", "deny unknown-clients;", "boot-unknown-clients off;"]),
         ]
@@ -125,14 +192,14 @@ class Configuration(Site):
         if self.current.kind in ("global", "network", "subnet") or self.quirk(0.1):
             choices += [
                 lambda: "option dhcp-renewal-time {}; option dhcp-rebinding-time {};".format(*self.timers()),
-                lambda: f"option dhcp6.preference {self.integer(PREFERENCE, 0)};",
+                lambda: f"option dhcp6.preference {self.preference()};",
             ]
         return self.pick(choices)()
 
     def declare_class(self) -> None:
         name = f"c{len(self.classes)}"
         self.classes.append(name)
-        key, values = self.pick([
+        key, constants = self.pick([
             (None, []),
             (None, []),
             ("option dhcp6.client-id", [client.duid.hex(":") for client in self.some(self.clients, 5)]),
@@ -140,15 +207,17 @@ class Configuration(Site):
         ])
         with self.section("class", f'class "{name}"'):
             declared = self.current
-            if not key or self.chance(0.2):
-                self.add(f"match if {self.condition()};")
+            if test := (not key or self.chance(0.2)) and self.condition():
+                self.add(f"match if {test};")
             if key:
                 self.add(f"match {key};")
             self.statements(3)
-        for value in values:
+        for value in constants:
             with self.section("class", f'subclass "{name}" {value}'):
                 self.current.values = declared.values
                 self.statements(1)
+        if test and "known" in test:
+            self.known_values += declared.values
 
     def link(self, subnets: list[IPv6Network], is_shared: bool) -> None:
         if not is_shared:

@@ -1,7 +1,9 @@
 """The differences that the review of a dhcpd -6 configuration can announce."""
 
-from v6.imports.outcome import PREFERENCE, TIMERS
+from v6.imports.dhcpd import TEXT_OPTIONS
+from v6.imports.outcome import TIMERS
 from v6.imports.review import Claim, Rules
+from v6.imports.site import PREFERENCE
 
 
 def has_lease_of_subnet(claim: Claim) -> bool:
@@ -19,7 +21,14 @@ def is_inherited(claim: Claim) -> bool:
     return (claim.is_its_client() or not claim.declaration.client) and claim.is_value_of(claim.declaration.chain()[1:])
 
 
+def is_dropped_value(claim: Claim) -> bool:
+    codes = [code for name, code in TEXT_OPTIONS.items() if f"option {name} =" in claim.text]
+    return claim.is_about(*codes) and claim.is_its_value()
+
+
 RULES: Rules = {
+    "dhcpd's `option` reads the reply": is_dropped_value,
+    "cannot be imported here for DHCPv6": is_dropped_value,
     "In a shared network, dhcpd": depends_on_subnet,
     "dhcpd gave this range the settings": lambda it: has_lease_of_subnet(it) and it.is_value_of_kind("subnet"),
     "requests both an address and a prefix": lambda it: it.is_its_value() and it.has_both_leases(),
@@ -29,5 +38,5 @@ RULES: Rules = {
     "Only the valid lifetime can be set": lambda it: it.is_its_client() and it.is_about("preferred", *TIMERS),
     "half the valid lifetime": lambda it: it.is_its_client() and it.is_about("preferred"),
     "5/8 of the valid lifetime": lambda it: it.is_about("preferred") and it.is_its_value(),
-    "identified by Interface-Id": Claim.is_its_client,
+    "identified by Interface-Id": Claim.is_of_its_host,
 }

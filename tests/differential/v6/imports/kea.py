@@ -4,11 +4,24 @@ import json
 from ipaddress import IPv6Network
 from typing import Any
 
+import values
+from kea import HOOKS
 from v6 import packets as p
-from v6.imports.clients import ENTERPRISE, LINK_LAYER_ADDRESS, Client, with_length
-from v6.imports.outcome import PREFERENCE
-from v6.imports.site import ARCHITECTURES, DIRECT, SECONDARY, TIERS, UNKNOWN_LINK, USERS, VENDORS, Declaration, Site
+from v6.imports.clients import ENTERPRISE, LINK_LAYER_ADDRESS, USER_CLASS, Client, with_length
+from v6.imports.site import (
+    ARCHITECTURES,
+    DIRECT,
+    PREFERENCE,
+    SECONDARY,
+    TIERS,
+    UNKNOWN_LINK,
+    USERS,
+    VENDORS,
+    Declaration,
+    Site,
+)
 from v6.packets import Layer
+from values import Value
 
 FILE = "kea6.json"
 IMPORT = ["kea", FILE]
@@ -24,6 +37,13 @@ HEAD = {
         {"name": "site-route", "code": 1001, "type": "record", "record-types": "uint8, ipv6-address"},
     ],
 }
+REMOTE_ID = Value("relay6[-1].option[37].hex", lambda client: client.line_id(p.REMOTE_ID))
+FIELDS = [
+    REMOTE_ID,
+    Value("option[1].hex", lambda client: client.duid),
+    Value("option[15].hex", lambda client: client.option(USER_CLASS) or b""),
+    Value("relay6[-1].option[38].hex", lambda client: TIERS[client.number % 2].encode(), is_text=True),
+]
 
 Keys = dict[str, Any]
 
@@ -34,11 +54,14 @@ class Configuration(Site):
         self.sections: dict[Declaration, Keys] = {}
         self.classes: list[str] = []
         self.on_request: list[str] = []
+        self.language = values.Kea(self, FIELDS, self.clients)
         # The keys that select each subnet, including those of its shared network.
         self.selectors: dict[IPv6Network, Keys] = {}
         self.subnets += [SECONDARY] * self.quirk(0.2)
         server = HEAD | self.settings(0.5) | self.lookups()
         server["client-classes"] = [self.declare_class() for _ in self.times(3)] + self.drop_class()
+        server["client-classes"] += self.subscriber_classes()
+        server["hooks-libraries"] = [self.flex_option()] if self.chance(0.25) else []
         if not self.chance(0.04):
             server |= self.links()
         server["reservations"] = [self.host(None) for _ in self.times(2)]
@@ -84,7 +107,7 @@ class Configuration(Site):
         options = [{"code": code, "data": values[code]()} for code in self.some(list(values), most)]
         options = [option | self.maybe(0.05, {"always-send": True}) for option in options]
         if self.current.kind in ("global", "network", "subnet") and self.chance(0.08):
-            options.append({"code": PREFERENCE, "data": str(self.integer(PREFERENCE, 0)), "always-send": True})
+            options.append({"code": PREFERENCE, "data": str(self.preference()), "always-send": True})
         return {"option-data": options}
 
     def lifetimes(self, probability: float) -> Keys:
@@ -109,6 +132,8 @@ class Configuration(Site):
     def test(self, depth: int = 0) -> str:
         if depth == 0 and self.chance(0.25):
             return f"({self.test(1)}) {self.pick(['and', 'or'])} ({self.test(1)})"
+        if self.chance(0.3):
+            return self.pick(["{}", "{}", "not ({})"]).format(self.language.test())
         return self.pick([
             f"option[15].hex == 0x{with_length(self.pick(USERS)).hex()}",
             f"substring(option[15].hex, 2, all) == '{self.pick(USERS)}'",
@@ -125,8 +150,28 @@ class Configuration(Site):
         self.enter("class")
         keys = {"name": f"c{self.number()}"} | self.options(3) | self.lifetimes(0.3 * self.has_quirks)
         keys |= self.maybe(0.85, {"test": self.test()} | self.maybe(0.15, {"only-if-required": True}))
+        # A reservation can list any class.
+        self.known_values += self.current.values
         (self.on_request if "only-if-required" in keys else self.classes).append(keys["name"])
         return self.close(keys)
+
+    def subscriber_classes(self) -> list[Keys]:
+        language, classes = self.language, []
+        tail = language.substring(REMOTE_ID, *self.pick([(-12, None), (9, 12)]))
+        key = self.pick([REMOTE_ID, tail, language.hexadecimal(tail, "")])
+        for number, subscriber in enumerate(self.subscribers):
+            self.enter("class")
+            self.subscriber_values[subscriber] = self.current.values
+            test = f"{key.text} == {language.literal(key.of(subscriber))}"
+            option = {"code": 59, "data": f"http://boot.example/{self.word(59)}"}
+            classes.append(self.close({"name": f"s{number}", "test": test, "option-data": [option]}))
+        return classes
+
+    def flex_option(self) -> Keys:
+        self.enter("hook")
+        code = self.pick([59, 1000])
+        rules = [self.language.flex_option(code, "http://boot.example/" + self.word(code), self.classes)]
+        return self.close({"library": f"{HOOKS}/libdhcp_flex_option.so", "parameters": {"options": rules}})
 
     def drop_class(self) -> list[Keys]:
         if not self.chance(0.1):
@@ -191,6 +236,7 @@ class Configuration(Site):
         if self.chance(0.35):
             keys["prefixes"] = [str(self.reserve(subnet, p.IA_PD, in_pool=self.chance(0.3)))]
         keys |= self.maybe(0.3, {"client-classes": [self.pick([*self.classes * 2, "DROP"])]})
+        self.current.is_blocked = keys.get("client-classes") == ["DROP"]
         return self.close(keys | {"hostname": f"h{self.number()}"} | self.options(2))
 
     def relay(self, client: Client, subnet: IPv6Network) -> Layer:

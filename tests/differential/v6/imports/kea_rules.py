@@ -2,9 +2,9 @@
 
 from v6 import packets as p
 from v6.imports.clients import LINK_LAYER_ADDRESS
-from v6.imports.outcome import PREFERENCE, PREFIX_EXCLUDE, TIMERS
+from v6.imports.outcome import PREFIX_EXCLUDE, TIMERS
 from v6.imports.review import Claim, Rules
-from v6.imports.site import UNKNOWN_LINK
+from v6.imports.site import PREFERENCE, UNKNOWN_LINK
 from v6.packets import Type
 
 
@@ -35,9 +35,12 @@ def is_guard_of_network(claim: Claim) -> bool:
 def depends_on_subnet(claim: Claim) -> bool:
     has_host = any(home in claim.declaration.subnets for home in homes(claim))
     has_global_address = None in homes(claim) and claim.difference.leases[0].get(p.IA_NA) in claim.site.reserved
-    is_ambiguous = claim.lacks_one_subnet() or has_global_address or claim.is_about(PREFERENCE)
+    asks_for_both = len(claim.difference.client.ias) == 2
+    is_ambiguous = claim.lacks_one_subnet() or asks_for_both or has_global_address or claim.is_about(PREFERENCE)
     is_of_subnet = claim.is_about(*TIMERS) or claim.is_value_of_kind("subnet") or claim.is_value_of_kind("pool")
-    return claim.is_on_its_link() and (has_host or is_ambiguous and is_of_subnet)
+    return claim.is_on_its_link() and (
+        has_host and claim.depends_on_hosts() or (has_host or is_ambiguous) and is_of_subnet
+    )
 
 
 def is_of_required_class(claim: Claim) -> bool:
@@ -54,12 +57,18 @@ def is_unrequested(claim: Claim) -> bool:
 def is_global_host_without_subnet(claim: Claim) -> bool:
     is_unknown = any(layer.link == UNKNOWN_LINK for layer in claim.difference.client.layers[:1])
     is_stateless = claim.difference.kind == Type.INFORMATION_REQUEST
-    return is_stateless and None in homes(claim) and (is_unknown or not claim.site.selectors)
+    return (
+        is_stateless and None in homes(claim) and (is_unknown or not claim.site.selectors) and claim.depends_on_hosts()
+    )
 
 
 def has_unlisted_key(claim: Claim) -> bool:
     is_listed = "hw-address" in claim.site.sections[claim.declaration]["host-reservation-identifiers"]
-    return not is_listed and LINK_LAYER_ADDRESS in claim.site.keys.get(claim.difference.client, [])
+    return (
+        not is_listed
+        and LINK_LAYER_ADDRESS in claim.site.keys.get(claim.difference.client, [])
+        and claim.depends_on_hosts()
+    )
 
 
 def is_late_guard(claim: Claim) -> bool:
@@ -67,6 +76,15 @@ def is_late_guard(claim: Claim) -> bool:
 
 
 RULES: Rules = {
+    "takes precedence over `supersede`": lambda claim: (
+        claim.is_about(*(code for code, _ in claim.declaration.values))
+        and (claim.is_value_of_kind("class") or claim.is_value_of_kind("host"))
+    ),
+    "`add` applied whenever the reply lacked": lambda claim: (
+        claim.is_its_value() and not claim.difference.client.requests(claim.difference.field)
+    ),
+    "Too many classes set this option": Claim.is_value_of_subscriber,
+    "class's options now take precedence over subnet and pool": Claim.is_its_value,
     "by Interface-Id first": has_conflicting_id,
     "Several subnets use this interface": lambda it: not it.difference.client.layers,
     "client class now controls access": lambda it: is_outside_guard(it) or is_guard_of_network(it),
@@ -86,8 +104,8 @@ RULES: Rules = {
     ),
     "Global reservations now also apply": is_global_host_without_subnet,
     "identifier type is not in this list": has_unlisted_key,
-    "now applies in all subnets": Claim.is_its_client,
-    "Kea applied the classes listed in a reservation": Claim.is_its_client,
-    "classes of this client's global reservation": Claim.is_its_client,
-    "Kea sometimes ignored this reservation": Claim.is_its_client,
+    "now applies in all subnets": Claim.is_of_its_host,
+    "Kea applied the classes listed in a reservation": Claim.is_of_its_host,
+    "classes of this client's global reservation": Claim.is_of_its_host,
+    "Kea sometimes ignored this reservation": Claim.is_of_its_host,
 }

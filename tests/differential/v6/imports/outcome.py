@@ -10,10 +10,10 @@ from ipaddress import IPv6Network
 
 from v6 import packets as p
 from v6.imports.clients import VENDOR_OPTIONS, Client, Leases
-from v6.imports.site import Field, Site
+from v6.imports.site import PREFERENCE, Field, Site
 from v6.packets import Reply, Type
 
-PREFERENCE, REFRESH_TIME, PREFIX_EXCLUDE, SOL_MAX_RT = 7, 32, 67, 82
+REFRESH_TIME, PREFIX_EXCLUDE, SOL_MAX_RT = 32, 67, 82
 NUMERIC = (PREFERENCE, REFRESH_TIME, SOL_MAX_RT)
 # The leases and the message type show the effect of these options.
 STRUCTURAL = (p.IA_NA, p.IA_PD, p.STATUS, p.RAPID_COMMIT)

@@ -4,13 +4,13 @@ An entry does so only if a rule exists for its advice, and that rule connects th
 entry's line. Entries without a rule announce nothing.
 """
 
-import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import dataclass
 
+from review import entries
 from v6.imports.outcome import TIMERS, Difference, is_close
-from v6.imports.site import Declaration, Site
-from v6.packets import IA_PD
+from v6.imports.site import Declaration, Field, Site, Value
+from v6.packets import IA_PD, Type
 
 
 @dataclass
@@ -20,6 +20,8 @@ class Claim:
     site: Site
     declaration: Declaration
     difference: Difference
+    # The text of the entry's line.
+    text: str
 
     def is_about(self, *fields: int | str) -> bool:
         return self.difference.field in fields
@@ -49,13 +51,38 @@ class Claim:
         return self.is_value_of([self.declaration])
 
     def is_value_of(self, declarations: list[Declaration]) -> bool:
-        """True if one of the servers sent a value that these declarations set."""
+        return self.is_among([value for declaration in declarations for value in declaration.values])
+
+    def is_among(self, configured: list[tuple[Field, Value]]) -> bool:
+        """True if one of the servers sent one of these values."""
         name, sent = self.difference.field, (self.difference.old, self.difference.new)
-        values = [value for declaration in declarations for own, value in declaration.values if own == name]
-        return any(matches(name, value, each) for value in values for each in sent if each is not None)
+        values = [value for own, value in configured if own == name]
+        return any(matches(name, value, each) for value in values for each in sent)
+
+    def depends_on_being_known(self) -> bool:
+        return self.is_about("lease") or self.is_among(self.site.known_values)
+
+    def depends_on_hosts(self) -> bool:
+        """True for what this client's hosts provide, or the blocks around them."""
+        hosts = {each for each in self.site.declarations.values() if each.client is self.difference.client}
+        is_unanswered = self.difference.kind == Type.INFORMATION_REQUEST and None in (
+            self.difference.old,
+            self.difference.new,
+        )
+        if is_unanswered and any(host.is_blocked for host in hosts):
+            return True
+        return self.depends_on_being_known() or self.is_value_of([outer for host in hosts for outer in host.chain()])
+
+    def is_value_of_subscriber(self) -> bool:
+        return self.is_among(self.site.subscriber_values.get(self.difference.client, []))
+
+    def is_of_its_host(self) -> bool:
+        return self.is_its_client() and self.depends_on_hosts()
 
 
-def matches(name: int | str, configured: int | bytes, sent: int | bytes) -> bool:
+def matches(name: Field, configured: Value, sent: Value) -> bool:
+    if configured is None or sent is None:
+        return configured is sent
     if isinstance(configured, bytes):
         return configured in sent
     return is_close(configured, sent) if name in TIMERS else configured == sent
@@ -66,28 +93,28 @@ Rules = dict[str, Callable[[Claim], bool]]
 
 COMMON: Rules = {
     "T1 or T2 is not below": lambda it: it.is_about(*TIMERS) and it.is_on_its_link(),
-    "This host could not be imported": Claim.is_its_client,
-    "counts as `known` only": Claim.is_its_client,
-    "matches several hosts": Claim.has_several_keys,
-    "which holds only one identifier": Claim.is_its_client,
+    "A client uses only its first matching host": lambda claim: (
+        claim.difference.client in claim.site.homes and claim.is_value_of_subscriber()
+    ),
+    "the subscriber's value can now take precedence": Claim.is_value_of_subscriber,
+    "hosts with a [[key]] take precedence over them": lambda claim: (
+        claim.difference.client in claim.site.subscribers and claim.depends_on_hosts()
+    ),
+    "This host could not be imported": Claim.is_of_its_host,
+    "counts as `known` only": lambda claim: claim.is_its_client() and claim.depends_on_being_known(),
+    "matches several hosts": lambda claim: claim.has_several_keys() and claim.depends_on_hosts(),
+    "which holds only one identifier": Claim.is_of_its_host,
 }
-
-
-def entries(review: str, file: str) -> Iterator[tuple[str, int]]:
-    """Yields the advice and the line of each entry."""
-    for paragraph in review.split("\n\n"):
-        for line in re.findall(rf"^  {re.escape(file)}:(\d+):", paragraph, re.MULTILINE):
-            yield paragraph.strip().splitlines()[0], int(line)
 
 
 class Review:
     def __init__(self, text: str, file: str, site: Site, rules: Rules) -> None:
         self.site, self.rules = site, COMMON | rules
-        self.entries = [(key, line) for advice, line in entries(text, file) for key in self.rules if key in advice]
+        self.entries = [(key, entry.line) for entry in entries(text, file) for key in self.rules if key in entry.advice]
 
     def announcement(self, difference: Difference) -> str | None:
         """Returns the key of a rule by which the difference is announced."""
         for key, line in self.entries:
-            if self.rules[key](Claim(self.site, self.site.declarations[line], difference)):
+            if self.rules[key](Claim(self.site, self.site.declarations[line], difference, self.site.lines[line - 1])):
                 return key
         return None

@@ -44,10 +44,8 @@ class Runner:
                     self.fail(seeds.pop(0), root, failure)
 
     def may_repeat(self, seed: int, root: Path) -> bool:
-        """A server that is starved of CPU time loses its quorum, and then refuses changes and shortens leases."""
-        log = (root / f"{Path(lab.LEASEHOLD).name}.log").read_text(errors="replace")
         self.attempts[seed] += 1
-        if "contact_lost" not in log or self.attempts[seed] == ATTEMPTS_MAX:
+        if not lab.has_lost_quorum(root) or self.attempts[seed] == ATTEMPTS_MAX:
             return False
         print(f"{self.name}, seed {seed}: Leasehold lost its quorum; repeating with a new server", flush=True)
         return True

@@ -19,13 +19,15 @@ DIRECT, SECONDARY = IPv6Network("2001:db8::/64"), IPv6Network("2001:db8:0:1::/64
 UNKNOWN_LINK = "2001:db8:99::1"
 USERS, VENDORS, TIERS, ARCHITECTURES = ["iPXE", "lab"], ["HTTPClient", "Phone"], ["gold", "basic"], [7, 16]
 REQUESTED = [17, 22, 23, 24, 31, 32, 41, 59, 64, 67, 82, 1000, 1001]
+PREFERENCE = 7
 CLIENT_COUNT = 20
 # A pool has 256 leases. Reservations and the clients' hints each use a part of their own.
 POOL_BITS, FIRST_RESERVED, FIRST_HINTED = 8, 64, 128
 
 # The code of an option, or the name of another part of a reply.
 Field = int | str
-Value = int | bytes
+# None stands for a computed value that can be absent.
+Value = int | bytes | None
 
 
 @dataclass(eq=False)
@@ -38,6 +40,7 @@ class Declaration:
     # The subnets in the section, and the client that it reserves something for.
     subnets: list[IPv6Network] = field(default_factory=list)
     client: Client | None = None
+    is_blocked: bool = False
 
     def chain(self) -> list["Declaration"]:
         """Returns this section and those around it, except the global one."""
@@ -75,6 +78,14 @@ class Site(Generator):
         # For the clients with reservations: their subnets, and the options that identify them.
         self.homes: dict[Client, list[IPv6Network | None]] = {}
         self.keys: dict[Client, list[int]] = {}
+        # The values that can depend on whether a client is known, or on the classes of its host.
+        self.known_values: list[tuple[Field, Value]] = []
+        # The Remote-IDs that have a class or subclass of their own. Most of a long list belong to none of the clients.
+        self.subscribers: list[Client] = []
+        self.subscriber_values: dict[Client, list[tuple[Field, Value]]] = {}
+        if self.chance(0.3):
+            absent = [Client(0, b"\2\1" + number.to_bytes(4), b"") for number in range(self.pick([0] * 6 + [20, 260]))]
+            self.subscribers = absent + self.random.sample(self.clients, 8)
         # The subnet from which each client sends.
         self.origins: dict[Client, IPv6Network] = {}
 
@@ -109,6 +120,11 @@ class Site(Generator):
     def integer(self, name: Field, *bases: int) -> int:
         number = self.pick(bases) + self.number()
         self.current.values.append((name, number))
+        return number
+
+    def preference(self) -> int:
+        number = self.number() % 255 + 1
+        self.current.values.append((PREFERENCE, number))
         return number
 
     def valid(self) -> int:
@@ -188,7 +204,7 @@ class Site(Generator):
         options = {p.SUBSCRIBER_ID: self.pick(TIERS).encode()} if self.chance(0.5) else {}
         if self.chance(0.5):
             options[c.LINK_LAYER_ADDRESS] = b"\0\1" + client.mac
-        for code in self.keys.get(client, []):
+        for code in self.keys.get(client, []) + [p.REMOTE_ID] * (bool(self.subscribers) and self.chance(0.9)):
             if code in (p.INTERFACE_ID, p.REMOTE_ID, p.SUBSCRIBER_ID):
                 options[code] = client.line_id(code)
         return Layer(UNKNOWN_LINK if self.chance(0.07) else str(subnet[2]), list(options.items()))
