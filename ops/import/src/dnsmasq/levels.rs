@@ -30,6 +30,8 @@ struct Level {
     seconds: Cases<Option<u32>>,
     /// The options that have too many cases. They are left out.
     too_many: BTreeSet<u8>,
+    /// True if this level stands in for unknown ranges, whose boot fields may be different.
+    is_assumed: bool,
 }
 
 /// A range that may count at a level.
@@ -127,7 +129,7 @@ impl Importer<'_> {
     ) -> Parameters {
         let [without, with] = had.map(|tags| match ranges.first() {
             Some(range) => self.level(&self.choices(ranges, range.first, tags)),
-            None => self.level(&[self.global_choice(tags)]),
+            None => Level { is_assumed: true, ..self.level(&[self.global_choice(tags)]) },
         });
         self.parameters(&with, &without, place)
     }
@@ -318,6 +320,9 @@ impl Importer<'_> {
             .iter()
             .chain(&outer.boot)
             .fold(inherited, |it, case| it.shared_with(&case.1));
+        // If dnsmasq had several addresses, only the subnet knows the right one.
+        let next_server = boot.next_server.filter(Ipv4Addr::is_unspecified);
+        let boot = if outer.is_assumed { Boot { next_server, ..Boot::default() } } else { boot };
         let common = Parameters { boot, ..Parameters::default() };
         let boots =
             level.boot.iter().filter(|_| level.boot != outer.boot).map(|(clients, boot)| {
