@@ -30,10 +30,12 @@ def is_of_several_hosts(claim: Claim) -> bool:
 
 
 def is_inherited(claim: Claim) -> bool:
+    is_common_class = claim.declaration.statements[0].text.startswith('class "c')
+    if not is_common_class and not claim.is_its_client():
+        return False
     _, *around = claim.declaration.chain()
     # A lease time can be cut to a limit from another block.
-    is_its_value = claim.is_value_of(around) or claim.is_about(LEASE_TIME) and claim.is_about(*fields_of(around))
-    return (claim.is_its_client() or claim.declaration.kind != "host" and not claim.declaration.macs) and is_its_value
+    return claim.is_value_of(around) or claim.is_about(LEASE_TIME) and claim.is_about(*fields_of(around))
 
 
 def is_of_adopted_range(claim: Claim) -> bool:
@@ -64,16 +66,19 @@ def is_forced(claim: Claim) -> bool:
 
 def is_completed_by_host(claim: Claim) -> bool:
     """True for a sub-option, a forced option or a value with a variable, to which several blocks contribute."""
+    if not claim.is_its_client():
+        return False
     is_partial = claim.is_about(43, 125) or is_forced(claim)
     is_shared = is_partial and claim.is_about(*fields_of(claim.declaration.chain()))
     uses_variable = any(claim.is_about(*line.fields) for line in claim.lines(r" = .*item\d"))
-    return claim.is_its_client() and (is_shared or uses_variable)
+    return is_shared or uses_variable
 
 
 def is_beyond_dropped_limit(claim: Claim) -> bool:
     """The subscribers' classes exclude each other, so only a further class can overlap with them."""
-    has_overlap = any(re.match(r'(?s)class "c.*lease limit', each.text) for each in claim.declarations("class"))
-    return has_overlap and claim.is_about("address") and claim.difference.old is None
+    is_surplus = claim.is_about("address") and claim.difference.old is None
+    blocks = (line.declaration for line in claim.lines("lease limit"))
+    return is_surplus and any(block.statements[0].text.startswith('class "c') for block in blocks)
 
 
 def is_reserved_name(claim: Claim) -> bool:
@@ -99,8 +104,9 @@ def is_value_of_subscriber(claim: Claim) -> bool:
 
 
 def is_of_dropped_class(claim: Claim) -> bool:
-    own = [*claim.declaration.chain(), *claim.subscriber_blocks()]
-    return (claim.is_its_client() or claim.is_its_subscriber()) and claim.is_about(LEASE_TIME, *fields_of(own))
+    if not claim.is_its_client() and not claim.is_its_subscriber():
+        return False
+    return claim.is_about(LEASE_TIME, *fields_of([*claim.declaration.chain(), *claim.subscriber_blocks()]))
 
 
 # Classes or tags of subscribers have become hosts.

@@ -4,6 +4,7 @@ A rule connects the advice of an entry with the fields and clients that it is ab
 only that the value on its own line is not carried over.
 """
 
+import functools
 import re
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
@@ -28,6 +29,11 @@ def entries(review: str, file: str) -> Iterator[Entry]:
             is_missing = paragraph.startswith("NOT CARRIED OVER")
         for line, subject in re.findall(rf"^  {re.escape(file)}:(\d+): ?(.*)", paragraph, re.MULTILINE):
             yield Entry(is_missing, paragraph.splitlines()[0], int(line), subject)
+
+
+@functools.lru_cache
+def matching_lines(site: Site, pattern: str) -> list[Statement]:
+    return [line for line in site.statements_by_line.values() if re.search(pattern, line.text)]
 
 
 @dataclass
@@ -55,7 +61,7 @@ class Claim:
     def is_its_subscriber(self) -> bool:
         """True if the entry names the host that has replaced the class or tag of this client's subscriber."""
         subscriber = self.site.lines_of.get(self.difference.client.mac)
-        return bool(subscriber and re.match(rf"host {subscriber.name}\b", self.entry.subject))
+        return bool(subscriber and self.entry.subject.removesuffix("-elsewhere") == f"host {subscriber.name}")
 
     def is_on_link_of(self, declaration: Declaration) -> bool:
         relay = self.difference.client.relay
@@ -72,20 +78,18 @@ class Claim:
         return any(line.explains(self.difference) for declaration in declarations for line in declaration.statements)
 
     def declarations(self, *kinds: str) -> list[Declaration]:
-        every = dict.fromkeys(statement.declaration for statement in self.site.statements_by_line.values())
-        return [declaration for declaration in every if declaration.kind in kinds]
+        return [declaration for kind in kinds for declaration in self.site.declarations[kind]]
 
     def hosts(self) -> list[Declaration]:
         """Returns all hosts for this client."""
-        return [host for host in self.declarations("host") if self.difference.client.mac in host.macs]
+        return [block for block in self.site.blocks_of[self.difference.client.mac] if block.kind == "host"]
 
     def subscriber_blocks(self) -> list[Declaration]:
         """Returns the class, subclass and pool of this client's subscriber."""
-        blocks = self.declarations("class", "subclass", "pool", "subscriber")
-        return [block for block in blocks if self.difference.client.mac in block.macs]
+        return [block for block in self.site.blocks_of[self.difference.client.mac] if block.kind != "host"]
 
     def lines(self, pattern: str) -> list[Statement]:
-        return [line for line in self.site.statements_by_line.values() if re.search(pattern, line.text)]
+        return matching_lines(self.site, pattern)
 
     def depends_on_host(self, hosts: list[Declaration]) -> bool:
         """True if the difference is in an address, a refusal or a value that one of these hosts provides."""

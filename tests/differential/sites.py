@@ -1,5 +1,6 @@
 """What the generated configurations have in common: subnets, values, and clients that fit them."""
 
+import collections
 import contextlib
 import struct
 from collections.abc import Iterator, Sequence
@@ -56,6 +57,9 @@ class Site(Generator):
         super().__init__(random)
         self.current = Declaration("global")
         self.statements_by_line: dict[int, Statement] = {}
+        # All blocks by their kind, and those for particular clients by hardware address.
+        self.declarations: dict[str, list[Declaration]] = collections.defaultdict(list)
+        self.blocks_of: dict[str, list[Declaration]] = collections.defaultdict(list)
         self.subnets = [f"10.{number}.0" for number in range(1, random.randint(2, 5))]
         if self.chance(0.4):
             self.subnets[0] = DIRECT
@@ -85,6 +89,9 @@ class Site(Generator):
     @contextlib.contextmanager
     def declaration(self, kind: str, macs: Sequence[str] = (), subnet: str | None = None) -> Iterator[None]:
         self.current = Declaration(kind, self.current, macs)
+        self.declarations[kind].append(self.current)
+        for mac in macs:
+            self.blocks_of[mac].append(self.current)
         for declaration in self.current.chain() if subnet else ():
             declaration.subnets.append(subnet)
         yield
