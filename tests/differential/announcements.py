@@ -31,7 +31,11 @@ def is_of_several_hosts(claim: Claim) -> bool:
 
 def is_inherited(claim: Claim) -> bool:
     is_common_class = claim.declaration.statements[0].text.startswith('class "c')
-    if not is_common_class and not claim.is_its_client():
+    # One entry stands for all subscribers' classes that have become hosts.
+    is_sibling = claim.declaration.kind == "class" and any(
+        block.kind == "class" and block.outer is claim.declaration.outer for block in claim.subscriber_blocks()
+    )
+    if not (is_common_class or is_sibling or claim.is_its_client()):
         return False
     _, *around = claim.declaration.chain()
     # A lease time can be cut to a limit from another block.
@@ -68,7 +72,8 @@ def is_completed_by_host(claim: Claim) -> bool:
     """True for a sub-option, a forced option or a value with a variable, to which several blocks contribute."""
     if not claim.is_its_client():
         return False
-    is_partial = claim.is_about(43, 125) or is_forced(claim)
+    forced = (field for line in claim.lines("dhcp-parameter-request-list") for field in line.fields)
+    is_partial = claim.is_about(43, 125, *forced)
     is_shared = is_partial and claim.is_about(*fields_of(claim.declaration.chain()))
     uses_variable = any(claim.is_about(*line.fields) for line in claim.lines(r" = .*item\d"))
     return is_shared or uses_variable
@@ -87,7 +92,9 @@ def is_reserved_name(claim: Claim) -> bool:
 
 
 def is_set_by_subscriber(claim: Claim) -> bool:
-    return claim.is_about(*fields_of(claim.subscriber_blocks()))
+    subscriber = claim.site.lines_of[claim.difference.client.mac]
+    tagged = (field for line in claim.lines(rf"tag:!?{subscriber.name}\b") for field in line.fields)
+    return claim.is_about(*fields_of(claim.subscriber_blocks()), *tagged)
 
 
 def is_hidden_by_host(claim: Claim) -> bool:
@@ -232,7 +239,7 @@ DNSMASQ: Rules = SUBSCRIBERS | {
         (claim.is_its_client() or claim.is_its_subscriber()) and depends_on_link(claim)
     ),
     "gets an address from another range on the link": is_from_other_range,
-    "depend on a further tag": lambda claim: claim.is_its_subscriber() and is_set_by_subscriber(claim),
+    "or another of its identifiers selects": lambda claim: claim.is_its_subscriber() and is_set_by_subscriber(claim),
     "depends on too many tags": is_dropped_option,
     "sent this host name even to a client": lambda claim: claim.is_its_value() and claim.is_value_of(claim.hosts()),
 }

@@ -7,10 +7,10 @@ from dataclasses import dataclass, field
 from comparison import Difference, Field
 
 # The generators use each of these values once, so a reply shows which line it came from.
-WORD = re.compile(r"w\d+x")
+WORD = re.compile(r'w\d+x|(?<=")\d+, a')
 ADDRESS = re.compile(r"\b10(?:\.|, )00?(?:\.|, )(\d+)(?:\.|, )(\d+)")
 OCTETS = re.compile(r",(0a:\w\w:0c)$")
-NUMBER = re.compile(r"(?<![\w.])\d{3,}(?![\w.])")
+NUMBER = re.compile(r"(?<![\w.])\d{3,}(?![\w.])|(?<=224,)\d+(?=[si]?$)")
 
 
 @dataclass(eq=False)

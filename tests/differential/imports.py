@@ -5,6 +5,7 @@ import dataclasses
 import itertools
 import random
 import shutil
+import signal
 import tempfile
 import threading
 from collections.abc import Callable
@@ -65,7 +66,12 @@ def compare(name: str, site: Site, folder: Path, plant: Callable[[str], str]) ->
         new.leasehold(folder, "import", *server.IMPORT, "--into", "site")
         with new.moved_in(folder):
             new.wait_for_addresses(folder)
-            conversation.run()
+            try:
+                conversation.run()
+            except lab.Failure:
+                if old.server.poll() != -signal.SIGSEGV:
+                    raise
+                return Result(counts=collections.Counter(crashed=1))
     return judge(conversation, Review(lab.open_findings(folder), server.FILE, site, rules))
 
 
@@ -113,7 +119,7 @@ def run(name: str, seeds: range, keep: Path | None, jobs: int) -> bool:
     counts, rules = collections.Counter(), collections.Counter()
     with ThreadPoolExecutor(jobs) as threads:
         for seed, result in zip(seeds, threads.map(lambda seed: check(name, seed, keep), seeds), strict=True):
-            counts.update(result.counts, passed=result.has_passed)
+            counts.update(result.counts, passed=result.has_passed and not result.counts["crashed"])
             rules.update(result.rules)
             if not result.has_passed:
                 by_field = {difference.field: difference for difference in reversed(result.unannounced)}
@@ -130,8 +136,9 @@ def run(name: str, seeds: range, keep: Path | None, jobs: int) -> bool:
         f"{counts['silences']} silences; {counts['skipped']} clients were skipped after an address had differed",
         f"of {values} values, {counts['announced'] / values:.2%} differed as the review says, and it would have "
         f"excused the loss of another {counts['unguarded'] / values:.2%}",
+        f"{counts['crashed']} configurations crashed the old server, and could not be compared",
         *(f"{count} configurations: {key}" for key, count in rules.most_common()),
         sep="\n  ",
         flush=True,
     )
-    return counts["passed"] == len(seeds) and (len(seeds) <= 2 or counts["replies"] > 0)
+    return counts["passed"] + counts["crashed"] == len(seeds) and (len(seeds) <= 2 or counts["replies"] > 0)

@@ -167,7 +167,6 @@ class Dhcpd(Language):
             text, sample = self.number()
             constants = [str(sample()) for _ in range(count)]
         else:
-            # dhcpd can crash on an empty label.
             value = self.value()
             text, constants = value.text, [self.string(self.sample(value) or b"none") for _ in range(count)]
         labels = [f"case {constant}:" for constant in constants]
