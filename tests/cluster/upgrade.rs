@@ -147,7 +147,8 @@ fn keys_and_computed_values_are_refused_until_the_upgrade_is_complete() -> Resul
         "[clients.dns]\nname = { compute = 'relay.circuit-id' }".to_owned(),
     ];
     for form in &forms {
-        let error = format!("{:#}", cluster.apply(&format!("{NETWORK}{form}")).expect_err(form));
+        let error = cluster.apply_once(&format!("{NETWORK}{form}")).expect_err(form);
+        let error = format!("{error:#}");
         ensure!(error.contains("needs format 9"), "{error}");
     }
     cluster.members[0].stop()?;

@@ -88,7 +88,7 @@ fn hosts_with_a_key_are_served_and_blocked_and_keep_the_key_from_changing() -> R
     ensure!(table.contains("modem=0x025e00000001"), "{table}");
 
     let changed = network("relay.remote-id", 1);
-    let error = format!("{:#}", cluster.apply(&changed).expect_err("a host uses the key"));
+    let error = format!("{:#}", cluster.apply_once(&changed).expect_err("a host uses the key"));
     ensure!(error.contains("cannot remove the key `modem` or change its `value`"), "{error}");
 
     let other = behind(2, 21, b'a').obtain(&relay)?.yiaddr.to_string();

@@ -188,14 +188,20 @@ impl Cluster {
     /// Applies a network.toml through the first running member, whatever configuration is in force.
     ///
     /// # Errors
-    /// The command failed.
+    /// The command kept failing.
     pub fn apply(&self, network: &str) -> Result<()> {
+        wait::success(|| self.apply_once(network))
+    }
+
+    /// Like [`Self::apply`], but without retries, for a test that expects a refusal.
+    ///
+    /// # Errors
+    /// The command failed.
+    pub fn apply_once(&self, network: &str) -> Result<()> {
         let path = self.folder.path().join("network.toml");
         std::fs::write(&path, network).context("cannot write network.toml")?;
         let path = path.display().to_string();
-        let member = self.running()?;
-        let apply = ["config", "apply", "--replaces", "any", "--yes", &path];
-        wait::success(|| member.succeed(&apply).map(drop))
+        self.running()?.succeed(&["config", "apply", "--replaces", "any", "--yes", &path]).map(drop)
     }
 
     /// Waits until every running member is ready.
