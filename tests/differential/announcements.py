@@ -110,6 +110,11 @@ def is_value_of_subscriber(claim: Claim) -> bool:
     return claim.is_value_of(claim.subscriber_blocks())
 
 
+def is_forced_name(claim: Claim) -> bool:
+    is_forcing = "dhcp-option-force" in claim.statement.text
+    return is_forcing and claim.is_about(12) and not claim.is_requested()
+
+
 def is_of_dropped_class(claim: Claim) -> bool:
     if not claim.is_its_client() and not claim.is_its_subscriber():
         return False
@@ -241,5 +246,7 @@ DNSMASQ: Rules = SUBSCRIBERS | {
     "gets an address from another range on the link": is_from_other_range,
     "or another of its identifiers selects": lambda claim: claim.is_its_subscriber() and is_set_by_subscriber(claim),
     "depends on too many tags": is_dropped_option,
-    "sent this host name even to a client": lambda claim: claim.is_its_value() and claim.is_value_of(claim.hosts()),
+    "sent this host name even to a client": lambda claim: (
+        claim.is_value_of(claim.hosts()) and (claim.is_its_value() or is_forced_name(claim))
+    ),
 }

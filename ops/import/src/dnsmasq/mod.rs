@@ -221,7 +221,8 @@ impl<'s> Importer<'s> {
             self.report.changed(&line.place, &line.shown(), advice);
         } else if code == 12 {
             let advice = "dnsmasq sent this host name even to a client whose `dhcp-host` has a \
-                name. That name now takes precedence. To keep the option, remove the host's \
+                name. That name now takes precedence, and with `dhcp-option-force` it is sent \
+                even if the client does not request it. To keep the option, remove the host's \
                 `hostname` in hosts.jsonl.";
             self.report.changed(&line.place, &line.shown(), advice);
         } else if option.is_of_vendor() {
