@@ -171,6 +171,9 @@ class Configuration(Site):
         self.enter("hook")
         code = self.pick([59, 1000])
         rules = [self.language.flex_option(code, "http://boot.example/" + self.word(code), self.classes)]
+        if "client-class" in rules[0]:
+            # A reservation can list the class.
+            self.known_values += self.current.values
         return self.close({"library": f"{HOOKS}/libdhcp_flex_option.so", "parameters": {"options": rules}})
 
     def drop_class(self) -> list[Keys]:
