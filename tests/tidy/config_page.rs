@@ -45,6 +45,14 @@ fn keys_in(source: &str) -> BTreeSet<String> {
     keys
 }
 
+/// Returns the keys that the source reads through a constant named `KEY` or `FIELDS`.
+fn keys_in_constants(source: &str) -> BTreeSet<String> {
+    let code = without_tests(source);
+    let starts = ["const KEY:", "const FIELDS:"].iter().flat_map(|name| code.split(name).skip(1));
+    let constants = starts.filter_map(|rest| Some(rest.split_once(";\n")?.0));
+    constants.flat_map(|text| text.split('"').skip(1).step_by(2)).map(str::to_owned).collect()
+}
+
 /// The keys of the page: every word in the first column of its tables that is written as code.
 fn keys_on(page: &str) -> BTreeSet<String> {
     let rows = page.lines().filter_map(|line| line.strip_prefix("| `")?.split_once("` |"));
@@ -61,6 +69,7 @@ fn check_keys(files: &[SourceFile], page: &str) -> Result<()> {
         let reads_keys = is_reader && !is_of_expressions && !has_old_names(path);
         if reads_keys && !path.ends_with("tests.rs") && !path.ends_with("fuzz.rs") {
             read.append(&mut keys_in(source));
+            read.append(&mut keys_in_constants(source));
         }
     }
     let shown = keys_on(page);
@@ -95,6 +104,8 @@ fn keys_are_found_in_every_form_of_asking() {
                   flag(&mut section, \"on\"); fail(\"no\", x); Err(\"bad\"); let x = \"y\";";
     let expected = ["max", "mclt", "on", "prefix"].map(str::to_owned);
     assert_eq!(keys_in(source), BTreeSet::from(expected));
+    let source = "const KEY: &str = \"a\";\nconst FIELDS: [&str; 1] = [\"b\"];\nlet x = \"y\";\n";
+    assert_eq!(keys_in_constants(source), BTreeSet::from(["a", "b"].map(str::to_owned)));
     let page = "| `a` | x |\n| `b-c`, `d` | y |\n| `[e]` | z |\n| key | type |";
     assert_eq!(keys_on(page), BTreeSet::from(["a", "b-c", "d"].map(str::to_owned)));
 }
