@@ -54,8 +54,10 @@ class Servers:
     @contextlib.contextmanager
     def running(self, sites: list[Site], folder: Path) -> Iterator[list[Service]]:
         links = [OWN_LINK, *MARKER_LINKS.values(), *(link for site in sites for link in site.links if link != OWN_LINK)]
-        (folder / dhcpd.FILE).write_text(configurations.dhcpd(links))
-        (folder / kea.FILE).write_text(configurations.kea(links))
+        (folder / "served").mkdir()
+        for path in (folder / dhcpd.FILE, folder / "served" / dhcpd.FILE):
+            path.write_text(configurations.dhcpd(links))
+        (folder / "served" / kea.FILE).write_text(configurations.kea(links))
         (folder / "leases").touch()
         self.pair[0].leasehold(folder, "import", *dhcpd.IMPORT, "--into", "site")
         listed = [link.routers[0] for site in sites if site.relay.reaches_one_server for link in site.links]
