@@ -34,6 +34,7 @@ fn holding(number: u64, records: u64, subscribers: u64, days: u64) -> Holding {
         giaddr: [10, 0, 0, 1].into(),
         relay_agent_information: information.into(),
         host_name: format!("cpe-{subscriber:07}").into_bytes().into(),
+        assigned_name: Default::default(),
         ipv6: None,
         member: MemberId(1),
     }

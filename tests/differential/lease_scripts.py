@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Runs one recording script under dnsmasq, under Kea's run_script hook and under `leasehold lease watch --exec`.
 
-The same clients get leases and release them. The script must see the same arguments. Each variable must have the same
-value, unless docs/reference/lease-scripts.md lists it as missing. Exit status: 0 it does, or the test was skipped.
+The same clients get leases and release them, and some renew with another name in between. The script must see the same
+arguments. Each variable must have the same value, unless docs/reference/lease-scripts.md lists it as missing.
+Exit status: 0 it does, or the test was skipped.
 """
 
 import contextlib
@@ -15,6 +16,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 import lab
@@ -45,6 +47,8 @@ OPTIONS = [
 ]
 CLIENTS = [packets.Client(f"02:00:00:00:00:0{n}", f"10.{n}.0.1", options) for n, options in enumerate(OPTIONS)]
 NUMBERS, RESERVED = range(len(CLIENTS)), CLIENTS[-1].mac
+# The first client changes its name, and the second one sends a name for the first time.
+NEW_NAMES = [b"Renamed", b"late"]
 SUBNET6, ADDRESS6, DELEGATED = "2001:db8:1::/64", "2001:db8:1::9", "2001:db8:100::"
 NETWORK = f"""lease.default = "1h"
 lease6 = {{ valid = "1h", preferred = "30m" }}
@@ -108,58 +112,84 @@ def leasehold(machine: Machine, script: Path, style: str) -> Iterator[None]:
         yield
 
 
-def lease4(machine: Machine, client: packets.Client) -> bytes:
-    """Gets a lease, and returns the frame that releases it."""
+@dataclass
+class Lease:
+    rename: Callable[[bytes], object]
+    release: Callable[[], object]
+
+
+def lease4(machine: Machine, client: packets.Client) -> Lease:
     machine.wire.bind((machine.wire.getsockname()[0], 0x0800))
     wait_for(f"an offer for {client}", lambda: machine.offers([client], [None], 0.5)[0])
     (ack,) = machine.accept([client], machine.offers([client], [None], lab.PATIENCE), lab.PATIENCE)
-    frame = bytearray(client.frame(next(lab.XIDS), {53: b"\7", 54: ack[54]}))
-    ciaddr = slice(54, 58)
-    frame[ciaddr] = socket.inet_aton(ack["address"])
-    return frame
+
+    def send(sender: packets.Client, options: dict[int, bytes]) -> None:
+        frame = bytearray(sender.frame(next(lab.XIDS), options))
+        ciaddr = slice(54, 58)
+        frame[ciaddr] = socket.inet_aton(ack["address"])
+        machine.wire.send(frame)
+
+    return Lease(
+        rename=lambda name: send(replace(client, options=client.options | {12: name}), {53: b"\3"}),
+        release=lambda: send(client, {53: b"\7", 54: ack[54]}),
+    )
 
 
-def lease6(machine: Machine, ia_code: int) -> bytes:
-    """Does the same for an IPv6 address or prefix."""
+def lease6(machine: Machine, ia_code: int) -> Lease:
+    """Gets an IPv6 address or prefix."""
     machine.wire.bind((machine.wire.getsockname()[0], packets6.ETHERTYPE))
     mac, client_fqdn, link_layer_address = bytes([2, 0, 0, 0, 6, ia_code]), 39, 79
 
-    def message(kind: Type, previous: packets6.Reply | None) -> Message:
+    def message(kind: Type, previous: packets6.Reply | None, name: bytes = b"router") -> Message:
         options = previous.options if previous else [(ia_code, packets6.ia(7))]
         options = [it for it in options if it[0] in (SERVER_ID, ia_code)]
-        options += [(CLIENT_ID, b"\0\3\0\1" + mac), (client_fqdn, b"\0\6router")]
+        options += [(CLIENT_ID, b"\0\3\0\1" + mac), (client_fqdn, bytes([0, len(name)]) + name)]
         return Message(kind, mac, options, [Layer("2001:db8:1::1", [(link_layer_address, b"\0\1" + mac)])])
 
     def ask(kind: Type, previous: packets6.Reply | None = None) -> packets6.Reply:
         return machine.ask([message(kind, previous)], [True], lab.PATIENCE)[0]
 
     wait_for("an Advertise with a lease", lambda: ask(Type.SOLICIT).leases(ia_code))
-    return message(Type.RELEASE, ask(Type.REQUEST, ask(Type.SOLICIT))).frame(next(lab.XIDS))
+    reply = ask(Type.REQUEST, ask(Type.SOLICIT))
+    return Lease(
+        rename=lambda name: machine.wire.send(message(Type.RENEW, reply, name).frame(next(lab.XIDS))),
+        release=lambda: machine.wire.send(message(Type.RELEASE, reply).frame(next(lab.XIDS))),
+    )
 
 
 def read_calls(folder: Path) -> Calls:
-    """Leaves out the calls that report no new or deleted lease."""
+    """Leaves out the calls that report no new, renewed or deleted lease."""
     calls = {}
     for file in folder.glob("*.call"):
         arguments, *lines = file.read_text().splitlines()
-        lease = [line for line in lines if re.match(r"\w*LEASE\w+_ADDRESS=", line)]
-        if lease or arguments.split()[1] in ("add", "del"):
+        lease = sorted(line for line in lines if re.match(r"\w*(LEASE\w+_(ADDRESS|HOSTNAME)|OLD_HOSTNAME)=", line))
+        if lease or arguments.split()[1] in ("add", "old", "del"):
             calls[" ".join([arguments, *lease])] = dict(line.split("=", 1) for line in lines)
     return calls
 
 
 def record(machine: Machine, style: str, server: Callable[[Machine, Path], contextlib.AbstractContextManager]) -> Calls:
-    ia_codes, calls_per_lease = ([IA_NA, IA_PD], 3) if style == "kea" else ([IA_NA], 2)
+    ia_codes, calls_per_release = ([IA_NA, IA_PD], 2) if style == "kea" else ([IA_NA], 1)
     with tempfile.TemporaryDirectory() as folder:
         script = Path(folder) / "record"
         script.write_text(SCRIPT)
         script.chmod(0o755)
+
+        def wait_for_calls(what: str, count: int) -> int:
+            wait_for(f"the calls for {what}", lambda: len(read_calls(script.parent)) >= count)
+            return count
+
         with server(machine, script):
-            releases = [lease4(machine, it) for it in CLIENTS] + [lease6(machine, it) for it in ia_codes]
-            wait_for("the calls for new leases", lambda: len(read_calls(script.parent)) >= len(releases))
-            for frame in releases:
-                machine.wire.send(frame)
-            wait_for("the other calls", lambda: len(read_calls(script.parent)) >= calls_per_lease * len(releases))
+            leases = [lease4(machine, it) for it in CLIENTS] + [lease6(machine, it) for it in ia_codes]
+            count = wait_for_calls("new leases", len(leases))
+            renames = [*zip(leases, NEW_NAMES, strict=False), (leases[len(CLIENTS)], b"gateway")]
+            for lease, name in renames:
+                lease.rename(name)
+            # dnsmasq has no call that withdraws the name of the client that had none.
+            count = wait_for_calls("new names", count + 2 * len(renames) - (style == "dnsmasq"))
+            for lease in leases:
+                lease.release()
+            wait_for_calls("released leases", count + calls_per_release * len(leases))
         return read_calls(script.parent)
 
 

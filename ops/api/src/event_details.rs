@@ -2,21 +2,25 @@
 
 use crate::leases6::subnet_of_lease;
 use crate::text::hex;
-use replication_ledger::{Event, Holding, HostKey, HostScope, LedgerView, Reserved};
+use replication_ledger::{
+    AssignedName, Event, EventId, Holding, HostKey, HostScope, LedgerView, Reserved,
+};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// Additional information about a lease that began or ended. The subnet and the reservation are
-/// looked up when the event is read.
+/// Additional information about a lease that began, changed or ended. The subnet is looked up when
+/// the event is read.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LeaseDetails {
     /// The ID of the client's subnet; null if the subnet is no longer configured, or until all
     /// members run version 0.3.0.
     pub subnet_id: Option<u32>,
-    /// The hostname in the client's reservation; null if there is none.
+    /// The hostname in the client's reservation when the lease was last granted or renewed; null if
+    /// there was none. If the lease does not record it, as after an import, it is the current one.
     pub reserved_hostname: Option<String>,
     /// The lease time in seconds, or 4294967295 if it is infinite. For a lease that ended, the time
-    /// for which the client had the lease, including renewals.
+    /// for which the client had the lease, including renewals. For a lease that changed, the time
+    /// that remained.
     pub lease_seconds: u32,
     /// The preferred lifetime in seconds; null for IPv4.
     pub preferred_seconds: Option<u32>,
@@ -25,16 +29,22 @@ pub struct LeaseDetails {
 }
 
 impl LeaseDetails {
-    /// Returns `None` unless a lease began or ended.
-    pub fn of(event: &Event, view: &impl LedgerView) -> Option<LeaseDetails> {
-        let (Event::LeaseBegan(holding) | Event::LeaseEnded(holding, _)) = event else {
+    /// Returns `None` unless a lease began, changed or ended.
+    pub fn of(id: EventId, event: &Event, view: &impl LedgerView) -> Option<LeaseDetails> {
+        let (Event::LeaseBegan(holding)
+        | Event::LeaseChanged(holding, _)
+        | Event::LeaseEnded(holding, _)) = event
+        else {
             return None;
         };
+        let globals = view.globals();
+        let remaining = || holding.end.lease_seconds_left(globals.wall_clock.wall_of(id.at));
         let lease_seconds = match (event, &holding.ipv6) {
             (Event::LeaseBegan(_), Some(lease)) => lease.valid_seconds,
+            (Event::LeaseChanged(..), Some(lease)) => remaining().min(lease.valid_seconds),
+            (Event::LeaseChanged(..), None) => remaining(),
             _ => holding.end.lease_seconds_left(holding.begin),
         };
-        let globals = view.globals();
         let subnet = match &holding.ipv6 {
             Some(lease) => subnet_of_lease(lease, globals)
                 .map(|it| (HostScope::from(it.prefix), globals.subnet_ids.of6(it))),
@@ -44,7 +54,13 @@ impl LeaseDetails {
                 .map(|it| (HostScope::from(it.prefix), globals.subnet_ids.of(it))),
         };
         let (scope, subnet_id) = subnet.unzip();
-        let name = name_of_address(holding, view).or_else(|| name_of_client(holding, scope, view));
+        let name = match &holding.assigned_name {
+            AssignedName::Unknown => {
+                name_of_address(holding, view).or_else(|| name_of_client(holding, scope, view))
+            }
+            AssignedName::Reserved(name) => Some(&**name),
+            AssignedName::Absent | AssignedName::Computed(_) => None,
+        };
         let option82 = &holding.relay_agent_information[..];
         Some(LeaseDetails {
             subnet_id: subnet_id.flatten(),

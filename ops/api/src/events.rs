@@ -22,7 +22,8 @@ pub struct EventEntry {
     /// that some events were missed; fetch all leases again to resynchronize. The following types
     /// are sent only if explicitly requested: `lease6_began`, `lease6_ended`, `conflict6`,
     /// `address_registered`, `member_started`, `member_stopped`, `member_joined`, `member_removed`,
-    /// `drain_started`, `drain_ended`, `drain_suspended`, `leader_elected` and `quorum_restored`.
+    /// `drain_started`, `drain_ended`, `drain_suspended`, `leader_elected`, `quorum_restored`,
+    /// `lease_changed` and `lease6_changed`.
     pub kind: String,
     /// When the event occurred, as a Unix timestamp.
     pub at: u64,
@@ -34,6 +35,13 @@ pub struct EventEntry {
     /// The IPv6 address lease or prefix lease that the event refers to.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lease6: Option<HeldLease6>,
+    /// The hostname that replaces the client's own: the one in its reservation, or a computed one.
+    /// It is recorded whenever the lease is granted or renewed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub assigned_hostname: Option<String>,
+    /// For `lease_changed` and `lease6_changed`, the hostnames in the lease's previous event.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub previous: Option<PreviousHostnames>,
     /// The reason why the lease ended: `released`, `expired`, `declined`, `reset` or `moved`.
     /// `reset` means that the lease was revoked by an operator, a configuration change or a
     /// partner-down declaration. `moved` means that the address is now in use on a different
@@ -55,10 +63,19 @@ pub struct EventEntry {
     /// How long the member was without a quorum, in seconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub seconds: Option<u32>,
-    /// Additional information about a lease that began or ended. Only `GET /v1/events/batch`
+    /// Additional information about a lease that began, changed or ended. Only `GET /v1/events/batch`
     /// returns this field.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub details: Option<LeaseDetails>,
+}
+
+/// The hostnames of a lease before a change.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PreviousHostnames {
+    /// The hostname sent by the client, escaped like the lease's `hostname`; null if there was none.
+    pub hostname: Option<String>,
+    /// The reserved or computed hostname; null if there was none.
+    pub assigned_hostname: Option<String>,
 }
 
 impl EventEntry {
@@ -79,6 +96,10 @@ impl EventEntry {
             id: id.to_string(),
             kind: event.kind().as_str().to_owned(),
             at: globals.wall_clock.wall_of(id.at).seconds(),
+            assigned_hostname: event
+                .holding()
+                .and_then(|lease| lease.assigned_name.text())
+                .map(str::to_owned),
             ..EventEntry::default()
         };
         let mut show = |holding: &Holding| match HeldLease6::from_holding(holding, globals) {
@@ -89,6 +110,13 @@ impl EventEntry {
             Event::LeaseBegan(holding)
             | Event::Conflict(holding)
             | Event::AddressRegistered(holding) => show(holding),
+            Event::LeaseChanged(holding, previous) => {
+                show(holding);
+                entry.previous = Some(PreviousHostnames {
+                    hostname: ops_config::value::client_text(&previous.supplied),
+                    assigned_hostname: previous.assigned.text().map(str::to_owned),
+                });
+            }
             Event::LeaseEnded(holding, why) => {
                 show(holding);
                 entry.reason = Some(reason(*why).to_owned());

@@ -57,6 +57,10 @@ impl RequestRefused {
         self.1 == StatusCode::NOT_FOUND
     }
 
+    pub(crate) fn is_bad_request(&self) -> bool {
+        self.1 == StatusCode::BAD_REQUEST
+    }
+
     /// True if the same request may succeed later.
     pub(crate) fn is_temporary(&self) -> bool {
         [StatusCode::REQUEST_TIMEOUT, StatusCode::CONFLICT, StatusCode::TOO_MANY_REQUESTS]

@@ -372,6 +372,7 @@ impl<T: LedgerTable> Applying<'_, T> {
                 && b.hardware == bind.hardware
                 && b.details.is_same_lease(&bind.details)
         };
+        let mut outdated_names = None;
         let until = if self.table.binding(address).is_some_and(same_record) {
             // The record is changed in place: renewals are the most frequent command, and a new
             // record costs more.
@@ -380,6 +381,7 @@ impl<T: LedgerTable> Applying<'_, T> {
                     let is_transferred = event == BindingEvent::Renew && binding.is_transferred();
                     binding.held_since = HeldSince::at(cltt).with_transfer(is_transferred);
                 }
+                outdated_names = binding.details.names_outdated_by(&bind.details);
                 renew(binding, event, until, cltt);
                 remember(binding, bind, sender, index);
                 binding.until
@@ -402,6 +404,8 @@ impl<T: LedgerTable> Applying<'_, T> {
         };
         if !continues {
             self.began(address);
+        } else if let Some(known) = outdated_names {
+            self.report_names(address, known);
         }
         Ok(Outcome::Bound { until, cltt })
     }

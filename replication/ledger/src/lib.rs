@@ -69,6 +69,9 @@ pub use leases::dns_names::{
 };
 pub use leases::held_since::HeldSince;
 pub use leases::holding::Holding;
+pub use leases::hostnames::{
+    AssignedName, Hostnames, NameState, RENAME_BURST_MAX, RENAME_INTERVAL_SECONDS,
+};
 pub use leases::layout::{KeyUse, Layout};
 pub use leases::limited_classes::{ClassNumber, LimitedClasses};
 pub use leases::line::{Line, LineCounts};

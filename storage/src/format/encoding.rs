@@ -9,8 +9,8 @@ use super::stored::{append_plain, write_option};
 use super::v6;
 use crate::StorageError;
 use replication_ledger::{
-    Batch, Binding, ConfigChange, Event, Globals, Holding, Host, JournalRecord, LogTime, Merge,
-    NameEntry, PastTime, Proposal, RelaySource, Settings, Version,
+    AssignedName, Batch, Binding, ConfigChange, Event, Globals, Holding, Host, JournalRecord,
+    LogTime, Merge, NameEntry, PastTime, Proposal, Settings, Version,
 };
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -136,12 +136,12 @@ pub fn encode_binding(version: Version, binding: &Binding) -> Vec<u8> {
     bytes
 }
 
-/// Encodes a binding to the end of a buffer. Most have no relay source, and no byte for it.
+/// Encodes a binding to the end of a buffer.
 pub(crate) fn append_binding(version: Version, binding: &Binding, bytes: &mut Vec<u8>) {
     append(version, binding, bytes);
-    if let Some(source) = binding.details.relay_source().filter(|_| version >= RelaySource::SINCE) {
-        append_plain(&source, bytes);
-    }
+    let mut writer = Writer { version, bytes: std::mem::take(bytes) };
+    super::records::write_later_details(&binding.details, &mut writer);
+    *bytes = writer.bytes;
 }
 
 /// Decodes a binding.
@@ -153,9 +153,7 @@ pub fn decode_binding(bytes: &[u8]) -> Result<Binding, StorageError> {
     let (version, record) = split_version(bytes, what)?;
     read_whole(version, record, what, |reader| {
         let mut binding: Binding = reader.plain()?;
-        if version >= RelaySource::SINCE && binding.is_ipv4() && !reader.rest.is_empty() {
-            binding.details.set_relay_source(Some(reader.plain()?));
-        }
+        super::records::read_later_details(&mut binding.details, reader)?;
         Ok(binding)
     })
 }
@@ -192,7 +190,7 @@ pub fn encode_journal_record(version: Version, record: &JournalRecord) -> Vec<u8
     if version >= PastTime::EXACT_SINCE {
         writer.plain(&record.later_off_millis);
     }
-    super::records::write_relay_source(&record.details, &mut writer);
+    super::records::write_later_details(&record.details, &mut writer);
     if let Some(first) = super::records::first_in(version, record) {
         first.write(&mut writer).expect("every version after 6 has it");
     }
@@ -211,7 +209,7 @@ pub fn decode_journal_record(bytes: &[u8]) -> Result<JournalRecord, StorageError
         if version >= PastTime::EXACT_SINCE {
             record.later_off_millis = reader.plain()?;
         }
-        super::records::read_relay_source(&mut record.details, reader)?;
+        super::records::read_later_details(&mut record.details, reader)?;
         let has_first = !v6::is_positional(version) && !reader.rest.is_empty();
         Ok(JournalRecord { first: has_first.then(|| Stored::read(reader)).transpose()?, ..record })
     })
@@ -295,7 +293,27 @@ pub fn decode_holding(bytes: &[u8]) -> Result<Holding, StorageError> {
 /// # Errors
 /// See [`decode`].
 pub fn decode_events(bytes: &[u8]) -> Result<Vec<Event>, StorageError> {
-    decode(bytes, "events")
+    let (version, events) = split_version(bytes, "events")?;
+    read_whole(version, events, "events", |reader| {
+        let mut events: Vec<Event> = reader.plain()?;
+        if version >= AssignedName::SINCE {
+            for holding in events.iter_mut().filter_map(Event::holding_mut) {
+                holding.assigned_name = reader.plain()?;
+            }
+        }
+        Ok(events)
+    })
+}
+
+/// Encodes the events of one log entry to the end of a buffer. From version 9 on, they are followed
+/// by the assigned name of each lease.
+pub(crate) fn append_events(version: Version, events: &[&Event], bytes: &mut Vec<u8>) {
+    append(version, &events, bytes);
+    if version >= AssignedName::SINCE {
+        for holding in events.iter().filter_map(|event| event.holding()) {
+            append_plain(&holding.assigned_name, bytes);
+        }
+    }
 }
 
 /// Encodes a value that has settings, hosts, globals or commands in it.

@@ -22,6 +22,7 @@ const RELEASED: Version = Version(8);
 const LATER_VARIANTS: &[(&str, u8)] = &[
     ("Event.AddressRegistered", 7),
     ("Event.MemberChanged", 8),
+    ("Event.LeaseChanged", 9),
     ("Refusal.TokenExists", 7),
     ("Refusal.TooManyTokens", 7),
     ("Refusal.TokenRemovedSince", 7),
@@ -270,6 +271,7 @@ fn samples(version: Version) -> Vec<(&'static str, Vec<u8>)> {
     }
     if version >= ledger::IdentifyBy4::SINCE {
         samples.extend(samples_with_ports(version));
+        samples.extend(samples_with_hostnames(version));
         let encode = |settings: &_| encode_settings(version, settings);
         samples
             .push(("key-settings", sample(settings_tests::with_values(), encode, decode_settings)));
@@ -290,6 +292,43 @@ fn sample<T: PartialEq + std::fmt::Debug>(
     let bytes = encode(&value);
     assert_eq!(decode(&bytes).ok(), Some(value));
     bytes
+}
+
+/// Records of a lease whose reserved name changes more often than events report it.
+fn samples_with_hostnames(version: Version) -> Vec<(&'static str, Vec<u8>)> {
+    use encoding::*;
+    use ledger::{AssignedName, Command, NameState};
+    let (mut batch, mut table) = with_ipv6();
+    let commands = std::mem::take(&mut batch.proposals[0].commands);
+    let bind = commands.into_iter().find_map(|command| match command {
+        Command::Bind(bind) => Some(bind),
+        _ => None,
+    });
+    let renewals = (0..=ledger::RENAME_BURST_MAX + 1).map(|number| {
+        let mut bind = bind.clone().expect("the entry has a promise");
+        let name = AssignedName::Reserved(format!("r{number}").into());
+        bind.details.set_name_state(NameState::new(name));
+        Command::Bind(bind)
+    });
+    batch.proposals[0].commands = vec![Command::RaiseVersion { version }];
+    batch.proposals[0].commands.extend(renewals);
+    ledger::apply(&mut table, 2, batch.clone());
+    batch.proposals[0].commands.truncate(2);
+    let binding = table.bindings_from(ledger::LeaseKey::FIRST).next().expect("one is promised");
+    let (_, event) = table.events.last().cloned().expect("the lease has changed");
+    assert_eq!(event.kind(), ledger::EventKind::Lease6Changed);
+    let encode_events = |events: &Vec<_>| {
+        let mut bytes = Vec::new();
+        append_events(version, &Vec::from_iter(events), &mut bytes);
+        bytes
+    };
+    let encode_commands = |batch: &Batch| encode_batch(version, batch).expect("encodes");
+    let encode_lease = |lease: &_| encode_binding(version, lease);
+    vec![
+        ("renamed-binding", sample(binding.clone(), encode_lease, decode_binding)),
+        ("renamed-commands", sample(batch, encode_commands, decode_batch)),
+        ("renamed-events", sample(vec![event], encode_events, decode_events)),
+    ]
 }
 
 /// Records of addresses that belong to ports, and of a relay agent that sends from its uplink.

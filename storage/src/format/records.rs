@@ -330,6 +330,7 @@ variants! {
         since 7: 9 Lease6Began, 10 Lease6Ended, 11 Conflict6, 12 AddressRegistered;
         since 8: 13 MemberStarted, 14 MemberStopped, 15 MemberJoined, 16 MemberRemoved,
             17 DrainStarted, 18 DrainEnded, 19 DrainSuspended, 20 LeaderElected, 21 QuorumRestored;
+        since 9: 22 LeaseChanged, 23 Lease6Changed;
     }
 }
 
@@ -366,34 +367,35 @@ impl Stored for Proposal {
     }
 }
 
-/// From version 9 on, a promise is followed by its relay source.
+/// From version 9 on, a promise is followed by its relay source and its assigned name.
 impl Stored for Bind {
     fn write(&self, writer: &mut Writer) -> Result<(), TooNew> {
         writer.plain(self);
-        write_relay_source(&self.details, writer);
+        write_later_details(&self.details, writer);
         Ok(())
     }
 
     fn read(reader: &mut Reader<'_>) -> Result<Self, Unreadable> {
         let mut bind: Bind = reader.plain()?;
-        read_relay_source(&mut bind.details, reader)?;
+        read_later_details(&mut bind.details, reader)?;
         Ok(bind)
     }
 }
 
-/// Appends the relay source of a record. An older version leaves it out.
-pub(super) fn write_relay_source(details: &Details, writer: &mut Writer) {
+/// Appends the relay source and the name state of a record. An older version leaves them out.
+pub(super) fn write_later_details(details: &Details, writer: &mut Writer) {
     if writer.version >= RelaySource::SINCE {
-        writer.plain(&details.relay_source());
+        writer.plain(&(details.relay_source(), details.name_state()));
     }
 }
 
-pub(super) fn read_relay_source(
+pub(super) fn read_later_details(
     details: &mut Details,
     reader: &mut Reader<'_>,
 ) -> Result<(), Unreadable> {
     if reader.version >= RelaySource::SINCE {
         details.set_relay_source(reader.plain()?);
+        details.set_name_state(reader.plain()?);
     }
     Ok(())
 }
@@ -437,7 +439,7 @@ impl Stored for Merge {
         if writer.version >= PastTime::EXACT_SINCE {
             writer.plain(&(self.record.later_off_millis, self.sent_wall));
         }
-        write_relay_source(&self.record.details, writer);
+        write_later_details(&self.record.details, writer);
         Ok(())
     }
 
@@ -449,7 +451,7 @@ impl Stored for Merge {
         if reader.version >= PastTime::EXACT_SINCE {
             (merge.record.later_off_millis, merge.sent_wall) = reader.plain()?;
         }
-        read_relay_source(&mut merge.record.details, reader)?;
+        read_later_details(&mut merge.record.details, reader)?;
         Ok(merge)
     }
 }

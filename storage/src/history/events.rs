@@ -93,7 +93,7 @@ impl History {
             let of_lease = |event: &&Event| event.kind().is_of_lease();
             value.clear();
             value.push(if all.iter().all(of_lease) { ONLY_LEASES } else { OTHERS_TOO });
-            encoding::append(version, &all, &mut value);
+            encoding::append_events(version, &all, &mut value);
             batch.put_cf(family, key_of(entry[0].0), &value);
         }
         Ok(())

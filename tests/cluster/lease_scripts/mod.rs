@@ -1,5 +1,6 @@
 //! `lease watch --exec` delivers every event in order, or reports that it could not.
 
+mod renames;
 mod watcher;
 
 use anyhow::Result;

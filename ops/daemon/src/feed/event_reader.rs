@@ -110,7 +110,7 @@ impl EventReader {
         Ok(self.backend.read(|view| {
             let wanted = page.events.iter().filter(|(_, event)| is_wanted(event.kind()));
             let wanted = wanted.map(|(id, event)| EventEntry {
-                details: with_details.then(|| LeaseDetails::of(event, view)).flatten(),
+                details: with_details.then(|| LeaseDetails::of(*id, event, view)).flatten(),
                 ..EventEntry::new(*id, event, view.globals())
             });
             page.missing.map(EventEntry::gap).into_iter().chain(wanted).collect()

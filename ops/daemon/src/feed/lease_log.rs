@@ -1,8 +1,9 @@
-//! Writes one log line for each lease that begins or ends, for archives of logs.
+//! Writes one log line for each lease that begins, changes or ends, for archives of logs.
 
 use super::event_reader::EventReader;
 use crate::process::{events, targets};
 use crate::running_member::RunningMember;
+use ops_api::events::{EventEntry, PreviousHostnames};
 use ops_api::leases6::{Assignment6, HeldLease6};
 use replication_ledger::EventKind;
 
@@ -12,8 +13,8 @@ use replication_ledger::EventKind;
 /// ids. So an archive with the lines of two members is complete.
 pub(crate) async fn run(backend: RunningMember, ipv4: bool, ipv6: bool) {
     let kinds = [
-        ipv4.then_some([EventKind::LeaseBegan, EventKind::LeaseEnded]),
-        ipv6.then_some([EventKind::Lease6Began, EventKind::Lease6Ended]),
+        ipv4.then_some([EventKind::LeaseBegan, EventKind::LeaseChanged, EventKind::LeaseEnded]),
+        ipv6.then_some([EventKind::Lease6Began, EventKind::Lease6Changed, EventKind::Lease6Ended]),
     ];
     let kinds: Vec<EventKind> = kinds.into_iter().flatten().flatten().collect();
     if kinds.is_empty() {
@@ -23,6 +24,10 @@ pub(crate) async fn run(backend: RunningMember, ipv4: bool, ipv6: bool) {
     // The member stops after a failure of its disk.
     while let Ok(entries) = reader.next().await {
         for entry in entries {
+            if let Some(previous) = &entry.previous {
+                write_change(&entry, previous);
+                continue;
+            }
             if let Some(lease) = entry.lease6 {
                 write6(&entry.id, lease, entry.reason.as_deref());
             }
@@ -45,6 +50,26 @@ pub(crate) async fn run(backend: RunningMember, ipv4: bool, ipv6: bool) {
                 ),
             }
         }
+    }
+}
+
+fn write_change(entry: &EventEntry, previous: &PreviousHostnames) {
+    let EventEntry { id, assigned_hostname, .. } = entry;
+    let previous_hostname = &previous.hostname;
+    let previous_assigned_hostname = &previous.assigned_hostname;
+    if let Some(lease) = &entry.lease {
+        tracing::info!(
+            target: targets::LEASE_LOG, event = events::LEASE_CHANGED, id, ip = %lease.ip,
+            vpn = lease.vpn, mac = lease.mac, client_id = lease.client_id, hostname = lease.hostname,
+            assigned_hostname, previous_hostname, previous_assigned_hostname
+        );
+    }
+    if let Some(HeldLease6 { assignment, .. }) = &entry.lease6 {
+        let Assignment6 { prefix, vpn, duid, iaid, mac, hostname, .. } = assignment;
+        tracing::info!(
+            target: targets::LEASE_LOG, event = events::LEASE6_CHANGED, id, %prefix, vpn, duid, iaid,
+            mac, hostname, assigned_hostname, previous_hostname, previous_assigned_hostname
+        );
     }
 }
 

@@ -169,6 +169,7 @@ mod tests {
             giaddr: Ipv4Addr::UNSPECIFIED,
             relay_agent_information: Octets::default(),
             host_name: Octets::default(),
+            assigned_name: Default::default(),
             ipv6: None,
             member: MemberId(member),
         }

@@ -70,6 +70,10 @@ pub const BOOTSTRAP_REFUSED: &str = "bootstrap_refused";
 pub const LEASE_BEGAN: &str = "lease_began";
 /// A client got an IPv6 address or prefix.
 pub const LEASE6_BEGAN: &str = "lease6_began";
+/// An IPv4 lease has another hostname.
+pub const LEASE_CHANGED: &str = "lease_changed";
+/// An IPv6 lease has another hostname.
+pub const LEASE6_CHANGED: &str = "lease6_changed";
 /// A client no longer has its IPv6 address or prefix.
 pub const LEASE6_ENDED: &str = "lease6_ended";
 /// A client does not have its address any more.
@@ -258,6 +262,11 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         LEASE6_BEGAN,
         "An IPv6 address or prefix was leased to a client. Logged only when `log.leases6 = true`.",
+    ),
+    (LEASE_CHANGED, "The hostname of a lease has changed. Logged only when `log.leases = true`."),
+    (
+        LEASE6_CHANGED,
+        "The hostname of an IPv6 lease has changed. Logged only when `log.leases6 = true`.",
     ),
     (LEASE6_ENDED, "An IPv6 lease has ended; see `reason`. Logged only when `log.leases6 = true`."),
     (

@@ -7,7 +7,7 @@ use crate::terminal::output::{Listing, Output, OutputFormat, Row};
 use anyhow::Result;
 use clap::Args;
 use jiff::Timestamp;
-use ops_api::events::{EVENTS_PATH, EventEntry};
+use ops_api::events::{EVENTS_PATH, EventEntry, PreviousHostnames};
 use ops_api::subnets6::SUBNETS6_PATH;
 use replication_ledger::EventKind;
 use std::io::{self, BufRead, BufReader, Write};
@@ -86,7 +86,9 @@ fn print_events(arguments: &Arguments) -> Result<()> {
 /// Returns the kinds to ask for. Events of hosts, members and the configuration go with any family.
 fn kinds_of(family: Family) -> Option<String> {
     let of_ipv4 = [EventKind::LeaseBegan, EventKind::LeaseEnded, EventKind::Conflict];
-    let kinds = EventKind::ALL.into_iter().filter(|it| !it.is_member_change());
+    let kinds = EventKind::ALL
+        .into_iter()
+        .filter(|kind| !kind.is_member_change() && !kind.is_lease_change());
     let kinds = kinds.filter(|it| family == Family::All || !of_ipv4.contains(it));
     (family != Family::Ipv4).then(|| Vec::from_iter(kinds.map(EventKind::as_str)).join(","))
 }
@@ -107,6 +109,19 @@ fn print(
     match format {
         OutputFormat::Json => writeln!(io::stdout(), "{}", serde_json::to_string(entry)?),
         OutputFormat::Table | OutputFormat::Csv => listing.page(std::slice::from_ref(entry)),
+    }
+}
+
+/// Names what has changed. The client's new name has a column of its own.
+fn describe_change(entry: &EventEntry, previous: &PreviousHostnames) -> String {
+    let text = |name: &Option<String>| name.clone().unwrap_or_else(|| "-".to_owned());
+    match entry.assigned_hostname == previous.assigned_hostname {
+        true => format!("was {}", text(&previous.hostname)),
+        false => format!(
+            "assigned {}, was {}",
+            text(&entry.assigned_hostname),
+            text(&previous.assigned_hostname)
+        ),
     }
 }
 
@@ -134,6 +149,7 @@ impl Row for EventEntry {
         let number = |name: &str, number: Option<u64>| number.map(|n| format!("{name} {n}"));
         let other = [
             self.reason.clone(),
+            self.previous.as_ref().map(|previous| describe_change(self, previous)),
             lease6.map(|lease| format!("duid {}", lease.duid)),
             self.host.clone(),
             number("revision", self.revision),

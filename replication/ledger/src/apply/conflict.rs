@@ -72,6 +72,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             giaddr,
             relay_agent_information: details.relay_agent_information().into(),
             host_name: details.host_name().into(),
+            assigned_name: details.name_state().assigned().clone(),
             member: sender,
             ipv6: details.to_ipv6(),
             ..Holding::of(known, self.now, &globals.wall_clock)

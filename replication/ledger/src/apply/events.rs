@@ -1,4 +1,4 @@
-//! Records when leases begin and end, and what listeners have taken.
+//! Records when leases begin, change their names and end, and what listeners have taken.
 
 use super::Applying;
 use crate::cluster::partner_down::finite_lease_seconds_max;
@@ -7,7 +7,8 @@ use crate::leases::reuse;
 use crate::log::command::Bind;
 use crate::view::LedgerTable;
 use crate::{
-    BindingState, Event, EventId, HeldSince, Holding, LeaseEnd, LeaseKey, Outcome, Timestamp,
+    AssignedName, Binding, BindingState, Event, EventId, HeldSince, Holding, Hostnames, LeaseEnd,
+    LeaseKey, Outcome, Timestamp,
 };
 
 impl<T: LedgerTable> Applying<'_, T> {
@@ -23,7 +24,7 @@ impl<T: LedgerTable> Applying<'_, T> {
         let stays = known.has_holder(&bind.client, &bind.hardware, &bind.details);
         if !stays {
             let holding = Holding::of(known, self.now, &self.table.globals().wall_clock);
-            self.table.record_event(Event::LeaseEnded(holding, LeaseEnd::Moved));
+            self.record_end(holding, LeaseEnd::Moved);
         }
         stays
     }
@@ -32,7 +33,57 @@ impl<T: LedgerTable> Applying<'_, T> {
     pub(super) fn began(&mut self, address: LeaseKey) {
         let Some(binding) = self.table.binding(address) else { return };
         let holding = Holding::of(binding, binding.until, &self.table.globals().wall_clock);
+        if binding.details.name_state().deferred_from().is_some() {
+            self.clear_deferred_names(address);
+        }
         self.table.record_event(Event::LeaseBegan(holding));
+    }
+
+    /// Reports that a running lease no longer has the names that consumers know, unless the rate
+    /// limit defers that.
+    // [AV-J5]
+    pub(super) fn report_names(&mut self, address: LeaseKey, known: Hostnames) {
+        let Some(binding) = self.table.binding(address) else { return };
+        let Some((holding, previous)) = self.change_of(binding, known) else {
+            return self.clear_deferred_names(address);
+        };
+        let state = binding.details.name_state().after_change(&previous, self.now);
+        if state.deferred_from().is_none() {
+            self.table.record_event(Event::LeaseChanged(holding, previous));
+        }
+        self.table.amend(address, |binding| binding.details.set_name_state(state));
+    }
+
+    /// Reports the names of a lease that is about to end, regardless of the rate limit. Its end then
+    /// has the names that consumers know.
+    // [AV-J5]
+    pub(super) fn report_final_names(&mut self, binding: &Binding, known: Hostnames) {
+        if let Some((holding, previous)) = self.change_of(binding, known) {
+            self.table.record_event(Event::LeaseChanged(holding, previous));
+        }
+    }
+
+    /// Returns the parts of the event, if there is a change to report.
+    fn change_of(&self, binding: &Binding, known: Hostnames) -> Option<(Holding, Box<Hostnames>)> {
+        let globals = self.table.globals();
+        let previous = known.changed_to(&binding.details.hostnames())?;
+        let holding = Holding::of(binding, binding.promised_until(), &globals.wall_clock);
+        (globals.version >= AssignedName::SINCE).then(|| (holding, Box::new(previous)))
+    }
+
+    fn clear_deferred_names(&mut self, address: LeaseKey) {
+        self.table.amend(address, |binding| binding.details.clear_deferred_names());
+    }
+
+    /// Records the end of the committed holding of an address, after a change that was deferred.
+    pub(super) fn record_end(&mut self, holding: Holding, why: LeaseEnd) {
+        if let Some(binding) = self.table.binding(holding.address)
+            && let Some(known) = binding.details.name_state().deferred_from()
+        {
+            self.report_final_names(&binding.clone(), known.clone());
+            self.clear_deferred_names(holding.address);
+        }
+        self.table.record_event(Event::LeaseEnded(holding, why));
     }
 
     /// Records that the client of this address had it until now.
@@ -51,7 +102,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             _ => (binding.until, LeaseEnd::Reset),
         };
         let holding = Holding::of(binding, end, &self.table.globals().wall_clock);
-        self.table.record_event(Event::LeaseEnded(holding, why));
+        self.record_end(holding, why);
     }
 
     /// Keeps an expiry out of the history and the events, if a lost server may be renewing the lease.

@@ -250,6 +250,9 @@ impl<T: LedgerTable> Applying<'_, T> {
             self.request_names(*address, Machine::new(client, hardware, details), names);
         }
         let until = arrived.until.max(kept);
+        let renewed = before.as_ref().filter(|_| newer && continued.is_some());
+        let outdated_names =
+            renewed.and_then(|before| before.details.names_outdated_by(&arrived.record.details));
         let mut binding = match before {
             Some(before) if newer => updated(before, arrived),
             Some(before) => before,
@@ -264,6 +267,8 @@ impl<T: LedgerTable> Applying<'_, T> {
         self.table.put(binding);
         if continued.is_none() {
             self.began(address);
+        } else if let Some(known) = outdated_names {
+            self.report_names(address, known);
         }
         if let Some(span) = span {
             self.publish_past_end(address, span, kept_of_holding);
@@ -327,6 +332,9 @@ impl<T: LedgerTable> Applying<'_, T> {
             None => before.as_ref().map(|before| before.held_since),
         };
         let held_since = continued.unwrap_or(arrived.held_since());
+        let held = before.as_ref().filter(|_| continued.is_some());
+        let outdated_names =
+            held.and_then(|before| before.details.names_outdated_by(&arrived.record.details));
         let mut binding = match before {
             Some(before) => updated(before, arrived),
             // The client got and gave up the address during one isolation. The binding is stored as
@@ -343,6 +351,10 @@ impl<T: LedgerTable> Applying<'_, T> {
         binding.until = until;
         binding.end_index = self.index;
         binding.changed_index = self.index;
+        binding.details.clear_deferred_names();
+        if let Some(known) = outdated_names {
+            self.report_final_names(&binding, known);
+        }
         let mut holding =
             Holding::of(&binding, binding.cltt.log_time(), &self.table.globals().wall_clock);
         if let Some(span) = span {

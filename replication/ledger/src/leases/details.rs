@@ -1,6 +1,6 @@
 //! The part of a lease that differs between IPv4 and IPv6.
 
-use crate::{Details4, Details6, Octets, RelaySource, relay_sub_option};
+use crate::{Details4, Details6, Hostnames, NameState, Octets, RelaySource, relay_sub_option};
 
 /// An IPv6 promise lasts this much longer than its valid lifetime, because the client counts from
 /// the reception of the reply [AV-S5].
@@ -60,6 +60,43 @@ impl Details {
             Details::V4(lease) => lease.host_name(),
             Details::V6(lease) => lease.host_name(),
         }
+    }
+
+    /// The name that the configuration assigns, and the rate limit for changes of names.
+    pub fn name_state(&self) -> &NameState {
+        match self {
+            Details::V4(lease) => &lease.name_state,
+            Details::V6(lease) => lease.device.name_state(),
+        }
+    }
+
+    /// Changes [`Details::name_state`].
+    pub fn set_name_state(&mut self, state: NameState) {
+        match self {
+            Details::V4(lease) => lease.name_state = state,
+            Details::V6(lease) => lease.device.set_name_state(state),
+        }
+    }
+
+    /// Notes that event consumers know the current names.
+    pub(crate) fn clear_deferred_names(&mut self) {
+        self.set_name_state(self.name_state().without_deferred());
+    }
+
+    /// The client's own name and the assigned one.
+    pub fn hostnames(&self) -> Hostnames {
+        let assigned = self.name_state().assigned().clone();
+        Hostnames { supplied: self.host_name().into(), assigned }
+    }
+
+    /// The names that event consumers know, if the lease may have others after a newer message.
+    pub(crate) fn names_outdated_by(&self, newer: &Details) -> Option<Hostnames> {
+        if let Some(reported) = self.name_state().deferred_from() {
+            return Some(reported.clone());
+        }
+        let is_renamed = !newer.host_name().is_empty() && newer.host_name() != self.host_name();
+        (is_renamed || self.name_state().is_changed_by(newer.name_state()))
+            .then(|| self.hostnames())
     }
 
     /// Option 60. Empty for IPv6.
@@ -126,8 +163,10 @@ impl Details {
         information.is_empty() || information == self.relay_agent_information()
     }
 
-    /// A copy for a history record or a conflict.
+    /// A copy for a history record or a conflict, which store no name state.
     pub(crate) fn to_ipv6(&self) -> Option<Box<Details6>> {
-        self.v6().cloned().map(Box::new)
+        let mut lease = Box::new(self.v6()?.clone());
+        lease.device.set_name_state(NameState::default());
+        Some(lease)
     }
 }

@@ -63,7 +63,10 @@ impl Details6 {
 
     /// Takes the details of a newer message with the same DUID. A path or name that it lacks stays.
     pub(super) fn update(&mut self, newer: Details6) {
-        let device = newer.device.or(&self.device);
+        let mut name_state = self.device.name_state().clone();
+        name_state.update(newer.device.name_state());
+        let mut device = newer.device.or(&self.device);
+        device.set_name_state(name_state);
         let older = std::mem::replace(self, Details6 { device, ..newer }).device;
         // The older one may be shared with another lease.
         if self.device == older {

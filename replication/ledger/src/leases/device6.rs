@@ -5,7 +5,7 @@
 
 use crate::types::relay_path::PathHead;
 use crate::types::short_octets::InlineOctets;
-use crate::{Octets, PathView, RelayPath, VpnNumber};
+use crate::{NameState, Octets, PathView, RelayPath, VpnNumber};
 use std::fmt;
 use std::net::Ipv6Addr;
 use triomphe::{Arc, ThinArc};
@@ -18,8 +18,8 @@ pub struct Device6(ThinArc<Attachment, u8>);
 /// The lengths of the DUID and of the path's tail. As fields, they would be padded to 8 bytes.
 type Lengths = [[u8; 2]; 2];
 
-/// The values that are equal for all clients of one relay agent on one link. Clones share their
-/// memory.
+/// The values that are equal for all clients of one relay agent on one link, unless the
+/// configuration assigns them names. Clones share their memory.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Attachment(Arc<AttachmentValues>);
 
@@ -28,6 +28,7 @@ struct AttachmentValues {
     vpn: VpnNumber,
     link: Ipv6Addr,
     path_head: Option<PathHead>,
+    name_state: NameState,
 }
 
 impl Attachment {
@@ -44,8 +45,12 @@ impl Device6 {
     /// If the DUID or the path is longer than a DHCPv6 option can be.
     pub fn new(vpn: VpnNumber, duid: &[u8], host_name: &[u8], path: RelayPath) -> Device6 {
         let PathView { head, tail } = path.view();
-        let common =
-            AttachmentValues { vpn, link: Ipv6Addr::UNSPECIFIED, path_head: head.copied() };
+        let common = AttachmentValues {
+            vpn,
+            link: Ipv6Addr::UNSPECIFIED,
+            path_head: head.copied(),
+            name_state: NameState::default(),
+        };
         let lengths: Lengths = [duid, tail].map(|part| {
             u16::try_from(part.len()).expect("it fits into a DHCPv6 option").to_ne_bytes()
         });
@@ -72,7 +77,20 @@ impl Device6 {
 
     /// Changes the path.
     pub fn set_path(&mut self, path: RelayPath) {
+        let name_state = self.name_state().clone();
         *self = Device6::new(self.vpn(), self.duid(), self.host_name(), path).on_link(self.link());
+        self.set_name_state(name_state);
+    }
+
+    /// Changes [`crate::Details::name_state`].
+    pub fn set_name_state(&mut self, state: NameState) {
+        if state != *self.name_state() {
+            self.change_attachment(|own| Arc::make_mut(&mut own.0).name_state = state);
+        }
+    }
+
+    pub(super) fn name_state(&self) -> &NameState {
+        &self.attachment().0.name_state
     }
 
     /// Replaces the attachment by an equal one, to share its memory.
@@ -146,6 +164,7 @@ impl fmt::Debug for Device6 {
             .field("path", &self.path().to_path())
             .field("duid", &Octets::from(self.duid()))
             .field("host_name", &Octets::from(self.host_name()))
+            .field("name_state", self.name_state())
             .finish()
     }
 }

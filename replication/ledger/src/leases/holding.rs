@@ -8,8 +8,8 @@
 //! which stands still while no member runs. [`WallClock`] remembers how far the two were apart.
 
 use crate::{
-    Binding, ClientKey, Details6, HardwareAddress, LeaseKey, MemberId, Octets, Timestamp,
-    WallClock, relay_sub_option,
+    AssignedName, Binding, ClientKey, Details6, HardwareAddress, LeaseKey, MemberId, Octets,
+    Timestamp, WallClock, relay_sub_option,
 };
 use std::net::Ipv4Addr;
 
@@ -33,6 +33,8 @@ pub struct Holding {
     pub relay_agent_information: Octets,
     /// The name that it gave.
     pub host_name: Octets,
+    /// The name that the configuration assigned. Events store it, but the history does not.
+    pub assigned_name: AssignedName,
     /// The member that made the newest promise.
     pub member: MemberId,
     /// The IPv6 lease. `address` is then only its key.
@@ -51,6 +53,7 @@ impl Holding {
             giaddr: binding.giaddr,
             relay_agent_information: binding.details.relay_agent_information().into(),
             host_name: binding.details.host_name().into(),
+            assigned_name: binding.details.name_state().assigned().clone(),
             member: binding.promised_by,
             ipv6: binding.details.to_ipv6(),
         }

@@ -11,6 +11,7 @@ pub(crate) mod device6;
 pub(crate) mod dns_names;
 pub(crate) mod held_since;
 pub(crate) mod holding;
+pub(crate) mod hostnames;
 pub(crate) mod layout;
 pub(crate) mod limited_classes;
 pub(crate) mod line;

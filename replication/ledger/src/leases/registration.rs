@@ -2,8 +2,8 @@
 //! key: only the history and the events get it. A separate `Bind` holds an address of a pool.
 
 use crate::{
-    ClientKey, Details6, HardwareAddress, Holding, IaType, Identity6, LeaseKey, MemberId, Octets,
-    Timestamp,
+    AssignedName, ClientKey, Details6, HardwareAddress, Holding, IaType, Identity6, LeaseKey,
+    MemberId, Octets, Timestamp,
 };
 use serde::{Deserialize, Serialize};
 use std::net::Ipv4Addr;
@@ -33,6 +33,7 @@ impl Registration {
             giaddr: Ipv4Addr::UNSPECIFIED,
             relay_agent_information: Octets::default(),
             host_name: details.host_name().into(),
+            assigned_name: AssignedName::Unknown,
             member,
             ipv6: Some(Box::new(details)),
         }

@@ -153,7 +153,7 @@ with_tail! {
 }
 with_tail! {
     Holding by client: address begin end client hardware giaddr relay_agent_information host_name;
-        member
+        member; without assigned_name
 }
 with_tail! {
     Conflict by client: at index address member session sequence client hardware until cltt;

@@ -1,6 +1,6 @@
 //! Events of the cluster, such as the beginning of a lease, for programs that listen to them.
 
-use crate::{Globals, Holding, MemberId, Octets, Timestamp, Version};
+use crate::{Globals, Holding, Hostnames, MemberId, Octets, Timestamp, Version};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;
@@ -37,6 +37,8 @@ pub enum Event {
     AddressRegistered(Holding),
     /// A member has changed its state or its part in the cluster.
     MemberChanged(MemberId, MemberChange),
+    /// A running lease has another hostname. The second value has those that were reported before.
+    LeaseChanged(Holding, Box<Hostnames>),
 }
 
 /// The subject of [`Event::MemberChanged`].
@@ -88,6 +90,8 @@ impl Event {
             Event::LeaseBegan(Holding { ipv6: Some(_), .. }) => EventKind::Lease6Began,
             Event::LeaseEnded(Holding { ipv6: Some(_), .. }, _) => EventKind::Lease6Ended,
             Event::Conflict(Holding { ipv6: Some(_), .. }) => EventKind::Conflict6,
+            Event::LeaseChanged(Holding { ipv6: Some(_), .. }, _) => EventKind::Lease6Changed,
+            Event::LeaseChanged(..) => EventKind::LeaseChanged,
             Event::LeaseBegan(_) => EventKind::LeaseBegan,
             Event::LeaseEnded(..) => EventKind::LeaseEnded,
             Event::Conflict(_) => EventKind::Conflict,
@@ -99,6 +103,26 @@ impl Event {
             Event::PartnerDown(_) => EventKind::PartnerDown,
             Event::AddressRegistered(_) => EventKind::AddressRegistered,
             Event::MemberChanged(_, change) => change.kind(),
+        }
+    }
+
+    /// The lease that the event is about.
+    pub fn holding(&self) -> Option<&Holding> {
+        match self {
+            Event::LeaseBegan(holding) | Event::LeaseChanged(holding, _) => Some(holding),
+            _ => self.ended_holding(),
+        }
+    }
+
+    /// Changes [`Event::holding`].
+    pub fn holding_mut(&mut self) -> Option<&mut Holding> {
+        match self {
+            Event::LeaseBegan(holding)
+            | Event::LeaseChanged(holding, _)
+            | Event::LeaseEnded(holding, _)
+            | Event::Conflict(holding)
+            | Event::AddressRegistered(holding) => Some(holding),
+            _ => None,
         }
     }
 
@@ -139,6 +163,8 @@ pub enum EventKind {
     DrainSuspended,
     LeaderElected,
     QuorumRestored,
+    LeaseChanged,
+    Lease6Changed,
 }
 
 impl EventKind {
@@ -146,6 +172,12 @@ impl EventKind {
     pub fn is_of_lease(self) -> bool {
         use EventKind::{AddressRegistered, Lease6Began, Lease6Ended, LeaseBegan, LeaseEnded};
         matches!(self, LeaseBegan | LeaseEnded | Lease6Began | Lease6Ended | AddressRegistered)
+            || self.is_lease_change()
+    }
+
+    /// True for the kinds of [`Event::LeaseChanged`].
+    pub fn is_lease_change(self) -> bool {
+        matches!(self, EventKind::LeaseChanged | EventKind::Lease6Changed)
     }
 
     /// True if listeners that name no kinds get this one. They may expect every lease to be IPv4, so
@@ -156,11 +188,11 @@ impl EventKind {
 
     /// True for the kinds of [`Event::MemberChanged`].
     pub fn is_member_change(self) -> bool {
-        self >= EventKind::MemberStarted
+        (EventKind::MemberStarted..=EventKind::QuorumRestored).contains(&self)
     }
 
     /// All kinds.
-    pub const ALL: [EventKind; 22] = [
+    pub const ALL: [EventKind; 24] = [
         EventKind::LeaseBegan,
         EventKind::LeaseEnded,
         EventKind::Conflict,
@@ -183,6 +215,8 @@ impl EventKind {
         EventKind::DrainSuspended,
         EventKind::LeaderElected,
         EventKind::QuorumRestored,
+        EventKind::LeaseChanged,
+        EventKind::Lease6Changed,
     ];
 
     /// The name in JSON, in logs and in network.toml.
@@ -210,6 +244,8 @@ impl EventKind {
             EventKind::DrainSuspended => "drain_suspended",
             EventKind::LeaderElected => "leader_elected",
             EventKind::QuorumRestored => "quorum_restored",
+            EventKind::LeaseChanged => "lease_changed",
+            EventKind::Lease6Changed => "lease6_changed",
         }
     }
 }

@@ -103,6 +103,9 @@ pub fn events_follow_leases(table: &ReferenceTable) -> Result<(), Violation> {
             Event::LeaseEnded(lease, _) if held.get(&lease.address) == Some(&holder(lease)) => {
                 held.remove(&lease.address);
             }
+            Event::LeaseChanged(lease, _) if held.get(&lease.address) != Some(&holder(lease)) => {
+                return Err(Violation::WrongEvents(lease.address));
+            }
             _ => {}
         }
     }

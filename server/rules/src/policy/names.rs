@@ -8,7 +8,7 @@
 //!
 //! The client also says who updates DNS, and the reply must report exactly what this server will
 //! do. So [`updates`] is a pure function of the message, the settings and the address. The promise
-//! puts its result into the log ([`requested_names`]), and option 81 of the reply has the same
+//! puts its result into the log ([`Naming::requested`]), and option 81 of the reply has the same
 //! result. Whether the name is free in DNS is known only after the reply.
 //!
 //! Consider before a change:
@@ -20,8 +20,8 @@
 use crate::policy::given_names::GivenNames;
 use crate::policy::parameters::Parameters;
 use replication_ledger::{
-    DnsNames, HardwareAddress, NameRules, RequestedNames, Settings, Subnet, Subnet6, ValueBuffer,
-    VpnNumber,
+    AssignedName, DnsNames, HardwareAddress, NameRules, NameState, RequestedNames, Settings,
+    Subnet, Subnet6, ValueBuffer, Version, VpnNumber,
 };
 use server_wire::{ClientFqdn, FLAG_E, FLAG_N, FLAG_S, Message};
 use std::net::{IpAddr, Ipv4Addr};
@@ -106,22 +106,25 @@ pub(crate) fn updates(
     Naming::of(message, parameters, address)?.updates()
 }
 
-/// The DNS names that the promise of this address requests. With `is_again`, they are written even
-/// if they have not changed.
-pub(crate) fn requested_names(
-    message: &Message<'_>,
-    parameters: &Parameters<'_>,
-    address: Ipv4Addr,
-    lease_seconds: u32,
-    is_again: bool,
-) -> RequestedNames {
-    let naming = Naming::of(message, parameters, address);
-    naming.map(|naming| naming.requested(lease_seconds, is_again)).unwrap_or_default()
+/// Returns what a lease records about the name that replaces its client's own. `given` is the name
+/// in the client's reservation.
+pub(crate) fn name_state(
+    version: Version,
+    given: Option<&str>,
+    naming: Option<&Naming<'_>>,
+) -> NameState {
+    if version < AssignedName::SINCE {
+        return NameState::default();
+    }
+    NameState::new(match given.filter(|name| !name.is_empty()) {
+        Some(name) => AssignedName::Reserved(name.into()),
+        None => naming.and_then(Naming::computed_name).unwrap_or(AssignedName::Absent),
+    })
 }
 
 impl<'a> Naming<'a> {
     /// Reads a DHCPv4 message. `None` if DNS is not updated at all.
-    fn of(
+    pub(crate) fn of(
         message: &'a Message<'_>,
         parameters: &'a Parameters<'_>,
         address: Ipv4Addr,
@@ -161,7 +164,20 @@ impl<'a> Naming<'a> {
         (forward || reverse).then_some(Updates { name, forward, reverse })
     }
 
-    /// See [`requested_names`].
+    /// Returns the computed name as it is written to DNS, without its domain. `None` if the subnet
+    /// computes no names, or refuses this one.
+    fn computed_name(&self) -> Option<AssignedName> {
+        self.settings.dns.as_ref().and(self.domain.rules.computed.as_ref())?;
+        let label = match self.name(false) {
+            Some(name) => String::from_utf8_lossy(name.first_label()).into(),
+            None if self.computed.is_none() => Box::default(),
+            None => return None,
+        };
+        Some(AssignedName::Computed(label))
+    }
+
+    /// The DNS names that the promise of this address requests. With `is_again`, they are written
+    /// even if they have not changed.
     pub(crate) fn requested(&self, lease_seconds: u32, is_again: bool) -> RequestedNames {
         let rules = self.domain.rules;
         let has_name = self.given.is_some()

@@ -4,18 +4,23 @@
 use super::classes::Inputs;
 use super::reply::{Grant, ReplyPlan};
 use super::request::Request;
-use crate::policy::names::{Domain, Naming};
-use replication_ledger::RequestedNames;
+use crate::policy::names::{Domain, Naming, name_state};
+use replication_ledger::{NameState, RequestedNames, Version};
 use server_wire::v6::{ClientFqdn, MessageType, OptionCode, Writer};
+
+/// Returns the name in the client's reservation or host.
+fn given<'a>(request: &'a Request<'_>) -> Option<&'a str> {
+    let reserved = request.reservations.iter().find_map(|entry| entry.host_name.as_deref());
+    reserved.or_else(|| request.host?.host_name.as_deref())
+}
 
 fn naming<'a>(request: &'a Request<'_>, grant: &'a Grant<'_>) -> Option<Naming<'a>> {
     let (subnet, lease) = (grant.choice.subnet, grant.choice.prefix);
-    let reserved = request.reservations.iter().find_map(|it| it.host_name.as_deref());
     lease.is_address().then(|| Naming {
         settings: request.settings,
         domain: Domain::of6(subnet),
         address: lease.address.into(),
-        given: reserved.or_else(|| request.host?.host_name.as_deref()),
+        given: given(request),
         computed: (subnet.clients.names.computed.as_ref())
             .and_then(|value| value.evaluate(&Inputs::for_reply(request, Some(lease.address)))),
         fqdn: request.message.client_fqdn().filter(|_| subnet.clients.fqdn).map(ClientFqdn::to_v4),
@@ -32,6 +37,13 @@ pub(super) fn requested(request: &Request<'_>, grant: &Grant<'_>) -> RequestedNa
         matches!(request.message.message_type, MessageType::RENEW | MessageType::REBIND);
     let (seconds, is_again) = (grant.lifetimes.valid_seconds, !is_renewal || dns.update_on_renew);
     naming(request, grant).map(|naming| naming.requested(seconds, is_again)).unwrap_or_default()
+}
+
+/// Returns what a lease records about the name that replaces its client's own.
+pub(super) fn state(request: &Request<'_>, grant: &Grant<'_>, version: Version) -> NameState {
+    let is_computed = grant.choice.subnet.clients.names.computed.is_some();
+    let naming = is_computed.then(|| naming(request, grant)).flatten();
+    name_state(version, given(request), naming.as_ref())
 }
 
 /// Writes the option for the first address of a reply.

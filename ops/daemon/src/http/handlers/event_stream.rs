@@ -36,8 +36,8 @@ pub(super) struct EventsQuery {
     /// Resume the stream after the event with this ID. The `Last-Event-ID` header takes precedence
     /// over this parameter.
     after: Option<String>,
-    /// A comma-separated list of the event types to stream. By default, all events except IPv6
-    /// lease events are streamed.
+    /// A comma-separated list of the event types to stream. By default, the events that are not
+    /// opt-in are streamed; see the `kind` field of an event.
     kind: Option<String>,
 }
 

@@ -18,7 +18,9 @@ use clap::{Args, value_parser};
 use cursor::{Cursor, CursorFile};
 use delivery::Delivery;
 use program::Program;
-use replication_ledger::EventKind::{self, Lease6Began, Lease6Ended, LeaseBegan, LeaseEnded};
+use replication_ledger::EventKind::{
+    self, Lease6Began, Lease6Changed, Lease6Ended, LeaseBegan, LeaseChanged, LeaseEnded,
+};
 use sd_notify::NotifyState;
 use shutdown::Shutdown;
 use source::Source;
@@ -26,12 +28,13 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use style::Style;
 
-const LEASE_KINDS: [EventKind; 4] = [LeaseBegan, LeaseEnded, Lease6Began, Lease6Ended];
+const LEASE_KINDS: [EventKind; 6] =
+    [LeaseBegan, LeaseChanged, LeaseEnded, Lease6Began, Lease6Changed, Lease6Ended];
 
 #[derive(Debug, Args)]
 pub(super) struct ExecArguments {
-    /// Run this program, without a shell, whenever a lease begins or ends. With this option,
-    /// --family defaults to all
+    /// Run this program, without a shell, whenever a lease begins or ends. The styles dnsmasq and
+    /// kea also report changed hostnames. With this option, --family defaults to all
     #[arg(long, value_name = "PROGRAM", conflicts_with = "output")]
     pub(super) exec: Option<PathBuf>,
     /// How the program receives an event
@@ -58,30 +61,39 @@ fn timeout(text: &str) -> Result<Duration, String> {
 
 impl ExecArguments {
     /// Returns the event types to request, given `--kind` and `--family`.
-    pub(super) fn kinds(&self, named: Option<&str>, family: FamilyArgument) -> Result<String> {
+    pub(super) fn kinds(
+        &self,
+        named: Option<&str>,
+        family: FamilyArgument,
+    ) -> Result<Vec<EventKind>> {
         let Some(named) = named else {
             let kinds: &[EventKind] = match family.choose(false, false)? {
-                Family::Ipv4 if !family.is_default() => &[LeaseBegan, LeaseEnded],
-                Family::Ipv6 => &[Lease6Began, Lease6Ended],
+                Family::Ipv4 if !family.is_default() => &[LeaseBegan, LeaseChanged, LeaseEnded],
+                Family::Ipv6 => &[Lease6Began, Lease6Changed, Lease6Ended],
                 _ => &LEASE_KINDS,
             };
-            return Ok(Vec::from_iter(kinds.iter().map(|kind| kind.as_str())).join(","));
+            // A program that reads JSON may take every event but a beginning for an end.
+            let is_expected =
+                |kind: &EventKind| self.style != Style::Json || !kind.is_lease_change();
+            return Ok(kinds.iter().copied().filter(is_expected).collect());
         };
+        let mut kinds = Vec::new();
         for name in named.split(',') {
             let kind = ops_config::event_kind(name).map_err(|why| anyhow!("--kind: {why}"))?;
             ensure!(
                 self.style == Style::Json || LEASE_KINDS.contains(&kind),
                 "--kind: `{name}` events require --style json"
             );
+            kinds.push(kind);
         }
-        Ok(named.to_owned())
+        Ok(kinds)
     }
 
     /// Delivers events until a signal arrives, or until an error needs the operator.
     pub(super) fn run(
         &self,
         program: &Path,
-        kinds: String,
+        kinds: Vec<EventKind>,
         after: Option<&str>,
         target: &AdminTarget,
     ) -> Result<()> {

@@ -7,7 +7,7 @@ use crate::client::{AdminClient, AdminTarget, RequestRefused};
 use crate::commands::lease::watch::path;
 use anyhow::{Result, bail};
 use ops_api::event_batch::{EVENT_BATCH_PATH, EventBatch};
-use replication_ledger::EventId;
+use replication_ledger::{EventId, EventKind};
 use std::time::{Duration, Instant};
 
 /// A member that takes longer is considered hung. A healthy one may wait 5 s for missing events.
@@ -54,16 +54,28 @@ struct Member {
 }
 
 impl Member {
-    fn ask(&mut self, path: &str) -> Option<EventBatch> {
-        self.get(path).map_err(|error| self.report(Some(Problem::of_error(&error)))).ok()
+    fn ask(&mut self, after: Option<EventId>, kinds: &[EventKind]) -> Option<EventBatch> {
+        let mut response = self.get(after, kinds);
+        // Version 0.3.0 refuses the event types for changes. No event is missed without them,
+        // because a cluster with such a member does not have them yet.
+        let older_kinds =
+            Vec::from_iter(kinds.iter().copied().filter(|kind| !kind.is_lease_change()));
+        let refusal = response.as_ref().err().and_then(|error| error.downcast_ref());
+        if refusal.is_some_and(RequestRefused::is_bad_request) && !older_kinds.is_empty() {
+            response = self.get(after, &older_kinds);
+        }
+        response.map_err(|error| self.report(Some(Problem::of_error(&error)))).ok()
     }
 
-    fn get(&mut self, path: &str) -> Result<EventBatch> {
+    fn get(&mut self, after: Option<EventId>, kinds: &[EventKind]) -> Result<EventBatch> {
         if self.problem.is_some() {
             // The token, the CA or the URL of the local member may have changed.
             self.api = AdminClient::new(&self.target)?;
         }
-        self.api.get_within(RESPONSE_TIMEOUT, path)
+        let after = after.map(|id| id.to_string());
+        let kinds = Vec::from_iter(kinds.iter().map(|kind| kind.as_str())).join(",");
+        let path = path(EVENT_BATCH_PATH, after.as_deref(), Some(&kinds));
+        self.api.get_within(RESPONSE_TIMEOUT, &path)
     }
 
     /// Logs only changes, because an outage lasts for many rounds.
@@ -80,11 +92,11 @@ impl Member {
 pub(super) struct Source {
     /// The first one is in use.
     members: Vec<Member>,
-    kinds: String,
+    kinds: Vec<EventKind>,
 }
 
 impl Source {
-    pub(super) fn new(target: &AdminTarget, kinds: String) -> Result<Source> {
+    pub(super) fn new(target: &AdminTarget, kinds: Vec<EventKind>) -> Result<Source> {
         let member = |target| Ok(Member { api: AdminClient::new(&target)?, target, problem: None });
         Ok(Source { members: target.each().into_iter().map(member).collect::<Result<_>>()?, kinds })
     }
@@ -93,7 +105,8 @@ impl Source {
     /// URL is reported during setup and not at the first failover.
     pub(super) fn first_cursor(&mut self, after: Option<EventId>) -> Result<Cursor> {
         loop {
-            let responses = self.members.iter_mut().filter_map(|it| it.ask(EVENT_BATCH_PATH));
+            let responses =
+                self.members.iter_mut().filter_map(|member| member.ask(None, &self.kinds));
             if let Some(response) = responses.min_by_key(|it| !it.has_quorum) {
                 let after = after.unwrap_or(event_id(&response.next)?);
                 return Ok(Cursor { after, timeline: response.timeline, ..Cursor::default() });
@@ -121,10 +134,9 @@ impl Source {
     }
 
     fn best_response(&mut self, cursor: &Cursor) -> Result<Option<(Fit, EventBatch)>> {
-        let path = path(EVENT_BATCH_PATH, Some(&cursor.after.to_string()), Some(&self.kinds));
         let mut responses = Vec::new();
         for (place, member) in self.members.iter_mut().enumerate() {
-            let Some(response) = member.ask(&path) else { continue };
+            let Some(response) = member.ask(Some(cursor.after), &self.kinds) else { continue };
             let fit = Fit::of(&response, cursor)?;
             member.report(Problem::of_fit(fit, member.api.base()));
             responses.push((fit, place, response));

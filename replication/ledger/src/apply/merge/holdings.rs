@@ -9,8 +9,8 @@ use crate::apply::Applying;
 use crate::leases::held_since::Ending;
 use crate::view::LedgerTable;
 use crate::{
-    Binding, BindingState, Event, HeldSince, Holding, JournalKind, LeaseEnd, LeaseKey, Merge,
-    Merged, RunningTime, Timestamp,
+    Binding, BindingState, HeldSince, Holding, JournalKind, LeaseEnd, LeaseKey, Merge, Merged,
+    RunningTime, Timestamp,
 };
 
 /// Two times that differ by less count as one. A merge may need so long on its way into the log.
@@ -81,7 +81,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             Some(span) => span.begin.max(clock.recorded_time_of(held.cltt)),
         };
         let former = Holding { end, ..Holding::of(held, held.until, clock) };
-        self.table.record_event(Event::LeaseEnded(former, LeaseEnd::Moved));
+        self.record_end(former, LeaseEnd::Moved);
         None
     }
 
@@ -140,6 +140,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             giaddr: record.giaddr,
             relay_agent_information: record.details.relay_agent_information().into(),
             host_name: record.details.host_name().into(),
+            assigned_name: record.details.name_state().assigned().clone(),
             member: record.member,
             ipv6: record.details.to_ipv6(),
         }
@@ -172,7 +173,7 @@ impl<T: LedgerTable> Applying<'_, T> {
     fn publish_end(&mut self, binding: &Binding, end: Timestamp, why: LeaseEnd) {
         let holding = Holding::of(binding, binding.until, &self.table.globals().wall_clock);
         let end = end.max(holding.begin);
-        self.table.record_event(Event::LeaseEnded(Holding { end, ..holding }, why));
+        self.record_end(Holding { end, ..holding }, why);
         self.set_ending(binding.address, Ending::Published);
     }
 }

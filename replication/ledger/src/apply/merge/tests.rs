@@ -8,6 +8,7 @@ use crate::{
 use std::net::Ipv4Addr;
 
 mod holdings;
+mod hostnames;
 
 const A: MemberId = MemberId(1);
 const B: MemberId = MemberId(2);

@@ -182,6 +182,12 @@ fn promise<'m, V: LedgerView>(
         message.vendor_class_identifier().unwrap_or_default(),
     );
     details.set_relay_source(origin::relay_source(request, context));
+    let naming = names::Naming::of(message, &parameters, address.ip);
+    details.set_name_state(names::name_state(
+        context.globals().version,
+        parameters.host_name(),
+        naming.as_ref(),
+    ));
     let classes = request.inputs.classes;
     let of_keys = request.keys.limits(classes, settings, None).filter(|_| reservation.is_none());
     let of_keys = of_keys.map(|(number, _)| number);
@@ -194,7 +200,7 @@ fn promise<'m, V: LedgerView>(
         giaddr: message.header.giaddr,
         details,
         classes: classes.of(settings).filter_map(Class::limited).chain(of_keys).collect(),
-        names: names::requested_names(message, &parameters, address.ip, lease_seconds, is_again),
+        names: naming.map(|naming| naming.requested(lease_seconds, is_again)).unwrap_or_default(),
         is_renewal,
     };
     Intent::Promise { command: Command::Bind(Box::new(bind)), ack, pending }

@@ -12,7 +12,7 @@ use crate::v6::{names, parameters, reconfigure};
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{
     Bind, Binding, BindingState, ClassNumber, Command, Details6, Device6, IaType, LedgerView,
-    Octets, Prefix6, Refusal, VALID_SECONDS_MIN,
+    Octets, Prefix6, Refusal, VALID_SECONDS_MIN, Version,
 };
 use server_wire::v6::MessageType;
 
@@ -67,10 +67,18 @@ pub(super) fn promise<'m, V: LedgerView>(
     let has_key = plan.reconfigure_key.is_some()
         || may_keep_key && plan.grants().filter_map(running).any(had_key);
     let grants = plan.ias.iter().filter_map(|ia| Some((ia.iaid, ia.lease.as_ref()?)));
-    let devices = std::iter::repeat_n(device(request)?, len);
+    let version = context.globals().version;
+    let mut shared = device(request)?;
+    // Leases with the same name then share the client's memory.
+    if let Some(first) = plan.grants().next() {
+        shared.set_name_state(names::state(request, first, version));
+    }
+    let devices = std::iter::repeat_n(shared, len);
     let mut commands = Vec::with_capacity(len);
     commands.extend(
-        grants.zip(devices).map(|((iaid, grant), it)| command(request, iaid, grant, it, has_key)),
+        grants
+            .zip(devices)
+            .map(|((iaid, grant), device)| command(request, iaid, grant, device, has_key, version)),
     );
     commands.extend(optional);
     let has_other_duid = |held: &Details6| held.duid() != request.duid;
@@ -108,10 +116,12 @@ fn command(
     request: &Request<'_>,
     iaid: u32,
     grant: &Grant<'_>,
-    device: Device6,
+    mut device: Device6,
     accepts_reconfigure: bool,
+    version: Version,
 ) -> Command {
     let Grant { choice, client, lifetimes } = grant;
+    device.set_name_state(names::state(request, grant, version));
     let details = Details6 {
         valid_seconds: lifetimes.valid_seconds,
         preferred_seconds: lifetimes.preferred_seconds,

@@ -6,8 +6,27 @@ use ops_config::value::identifier_text;
 
 const LABEL_LEN_MAX: usize = 63;
 
-pub(super) fn call(lease: &Lease<'_>, now: u64) -> Call {
-    let began = lease.reason.is_none();
+pub(super) fn calls(lease: &Lease<'_>, now: u64) -> Vec<Call> {
+    let first_label = |name| hostname(name, b".\0");
+    let name = first_label(lease.name());
+    let Some(previous) = &lease.previous_name else {
+        let action = if lease.reason.is_none() { "add" } else { "del" };
+        return vec![call(lease, action, name, now)];
+    };
+    let previous = first_label(previous);
+    if previous == name {
+        return Vec::new();
+    }
+    // dnsmasq withdraws the former name in a call of its own.
+    let withdrawal = previous.map(|previous| {
+        let mut call = call(lease, "old", None, now);
+        call.set("DNSMASQ", [("OLD_HOSTNAME", Some(previous))]);
+        call
+    });
+    withdrawal.into_iter().chain([call(lease, "old", name, now)]).collect()
+}
+
+fn call(lease: &Lease<'_>, action: &str, name: Option<String>, now: u64) -> Call {
     let mac = lease.hardware.map(|hardware| match hardware {
         (ETHERNET, address) if !address.is_empty() => address.to_owned(),
         (kind, address) => format!("{kind:02x}-{address}"),
@@ -16,14 +35,13 @@ pub(super) fn call(lease: &Lease<'_>, now: u64) -> Call {
         true => (lease.client_id.clone(), ("MAC", mac)),
         false => (mac, ("CLIENT_ID", lease.client_id.clone())),
     };
-    let action = if began { "add" } else { "del" };
     let mut arguments = vec![action.to_owned(), client.unwrap_or_default(), lease.address.clone()];
-    arguments.extend(hostname(lease.name(), b".\0"));
+    arguments.extend(name);
     let expires = match lease.details.lease_seconds {
         u32::MAX => 0,
         seconds => lease.begin + u64::from(seconds),
     };
-    let remaining = expires.checked_sub(now).filter(|_| began);
+    let remaining = expires.checked_sub(now).filter(|_| lease.reason.is_none());
     let sub_option = |code| lease.relay_sub_option(code).map(identifier_text);
     let mut call = Call { arguments, ..Call::default() };
     let variables = [

@@ -7,20 +7,28 @@ use replication_ledger::Octets;
 /// The names of a DHCPv4 message and of its DHCPv6 counterpart.
 type Message = (&'static str, &'static str);
 const REQUEST: Message = ("DHCPREQUEST", "REQUEST");
+const RENEW: Message = ("DHCPREQUEST", "RENEW");
 const RELEASE: Message = ("DHCPRELEASE", "RELEASE");
 const DECLINE: Message = ("DHCPDECLINE", "DECLINE");
 
 pub(super) fn calls(lease: &Lease<'_>) -> Vec<Call> {
+    if let Some(previous) = &lease.previous_name {
+        if hostname(lease, previous) == hostname(lease, lease.name()) {
+            return Vec::new();
+        }
+        let calls = [single(lease, "renew"), committed(lease)];
+        return calls.map(|call| with_query(call, lease, RENEW)).into();
+    }
     match lease.reason {
         None => vec![with_query(committed(lease), lease, REQUEST)],
         Some("expired") => {
-            let mut call = ended(lease, "expire");
+            let mut call = single(lease, "expire");
             call.set("REMOVE", [("LEASE", text(false))]);
             vec![call]
         }
-        Some("declined") => vec![with_query(ended(lease, "decline"), lease, DECLINE)],
+        Some("declined") => vec![with_query(single(lease, "decline"), lease, DECLINE)],
         // Kea reports a release at both hook points, and scripts use either.
-        Some(_) => [ended(lease, "release"), committed(lease)]
+        Some(_) => [single(lease, "release"), committed(lease)]
             .map(|call| with_query(call, lease, RELEASE))
             .into(),
     }
@@ -40,7 +48,7 @@ fn committed(lease: &Lease<'_>) -> Call {
     call
 }
 
-fn ended(lease: &Lease<'_>, verb: &str) -> Call {
+fn single(lease: &Lease<'_>, verb: &str) -> Call {
     let version = version(lease);
     describe(lease, format!("lease{version}_{verb}"), &format!("LEASE{version}"))
 }
@@ -54,7 +62,7 @@ fn describe(lease: &Lease<'_>, hook_point: String, prefix: &str) -> Call {
     let common = [
         ("ADDRESS", text(address)),
         ("CLTT", text(lease.begin)),
-        ("HOSTNAME", text(hostname(lease))),
+        ("HOSTNAME", text(hostname(lease, lease.name()))),
         ("STATE", text("default")),
         ("SUBNET_ID", text(lease.details.subnet_id.unwrap_or(0))),
         ("VALID_LIFETIME", text(lease.details.lease_seconds)),
@@ -100,8 +108,8 @@ fn hardware(lease: &Lease<'_>) -> [(&'static str, Option<String>); 2] {
 
 /// Applies Kea's default `hostname-char-set`. Unlike Kea, it also removes leading hyphens and dots,
 /// with which a name could pass for an option or a parent directory.
-fn hostname(lease: &Lease<'_>) -> String {
-    let kept = lease.name().iter().filter(|it| it.is_ascii_alphanumeric() || b".-".contains(it));
+fn hostname(lease: &Lease<'_>, name: &[u8]) -> String {
+    let kept = name.iter().filter(|it| it.is_ascii_alphanumeric() || b".-".contains(it));
     let kept = kept.skip_while(|it| !it.is_ascii_alphanumeric());
     let mut name: String = kept.map(|it| char::from(it.to_ascii_lowercase())).collect();
     if lease.is_ipv6() && !name.is_empty() && !name.ends_with('.') {

@@ -11,8 +11,9 @@ pub(super) struct Lease<'a> {
     /// An address, or a prefix with its length.
     pub(super) address: String,
     pub(super) vpn: Option<&'a str>,
+    /// When the lease began, or for a change, when that was reported.
     pub(super) begin: u64,
-    /// Why the lease ended; `None` if it began.
+    /// Why the lease ended; `None` if it began or changed.
     pub(super) reason: Option<&'a str>,
     /// The hardware type and address.
     pub(super) hardware: Option<(u8, &'a str)>,
@@ -22,6 +23,10 @@ pub(super) struct Lease<'a> {
     pub(super) iaid: Option<u32>,
     /// The name that the client sent, unchecked.
     pub(super) supplied_name: Octets,
+    /// The reserved or computed name.
+    assigned_name: Option<String>,
+    /// For a change, the former value of [`Lease::name`].
+    pub(super) previous_name: Option<Octets>,
     /// The giaddr or link-address.
     pub(super) relay: Option<String>,
     pub(super) option82: Octets,
@@ -33,16 +38,29 @@ impl Lease<'_> {
         let (reason, details) =
             (event.reason.as_deref(), event.details.clone().unwrap_or_default());
         let name = |text: Option<&str>| value::client_octets(text.unwrap_or_default());
+        // A lease that does not record its reserved name has it only in the details.
+        let looked_up =
+            details.reserved_hostname.clone().filter(|_| event.assigned_hostname.is_none());
+        let assigned_name = event.assigned_hostname.clone().or(looked_up.clone());
+        let previous_name = event.previous.as_ref().map(|previous| {
+            match previous.assigned_hostname.as_ref().or(looked_up.as_ref()) {
+                Some(assigned) => assigned.as_bytes().into(),
+                None => name(previous.hostname.as_deref()),
+            }
+        });
+        let changed_at = event.previous.is_some().then_some(event.at);
         if let Some(lease) = &event.lease {
             return Some(Lease {
                 address: lease.ip.to_string(),
                 vpn: lease.vpn.as_deref(),
-                begin: lease.begin,
+                begin: changed_at.unwrap_or(lease.begin),
                 reason,
                 hardware: hardware(&lease.mac),
                 client_id: lease.client_id.as_deref().map(with_colons),
                 iaid: None,
                 supplied_name: name(lease.hostname.as_deref()),
+                assigned_name,
+                previous_name,
                 relay: lease.giaddr.map(|address| address.to_string()),
                 option82: details
                     .relay_agent_information
@@ -56,12 +74,14 @@ impl Lease<'_> {
         Some(Lease {
             address: lease.prefix.clone(),
             vpn: lease.vpn.as_deref(),
-            begin,
+            begin: changed_at.unwrap_or(begin),
             reason,
             hardware: lease.mac.as_deref().and_then(hardware),
             client_id: Some(with_colons(&lease.duid)),
             iaid: Some(lease.iaid),
             supplied_name: name(lease.hostname.as_deref()),
+            assigned_name,
+            previous_name,
             relay: lease.link_address.map(|address| address.to_string()),
             option82: Octets::default(),
             details,
@@ -72,9 +92,9 @@ impl Lease<'_> {
         self.iaid.is_some()
     }
 
-    /// The reserved name, or else the client's own, unchecked.
+    /// The assigned name, or else the client's own, unchecked.
     pub(super) fn name(&self) -> &[u8] {
-        self.details.reserved_hostname.as_ref().map_or(&self.supplied_name[..], String::as_bytes)
+        self.assigned_name.as_ref().map_or(&self.supplied_name[..], String::as_bytes)
     }
 
     pub(super) fn relay_sub_option(&self, code: u8) -> Option<&[u8]> {

@@ -50,7 +50,7 @@ impl Style {
             (Style::Json, _) => {
                 vec![Call { input: serde_json::to_string(event)? + "\n", ..Call::default() }]
             }
-            (Style::Dnsmasq, Some(lease)) => vec![dnsmasq::call(lease, now)],
+            (Style::Dnsmasq, Some(lease)) => dnsmasq::calls(lease, now),
             (Style::Kea, Some(lease)) => kea::calls(lease),
             (_, None) => Vec::new(),
         };

@@ -1,6 +1,7 @@
 //! Cases that `tests/differential/lease_scripts.py` cannot compare with the original servers.
 
 use super::*;
+use ops_api::events::PreviousHostnames;
 use ops_config::value::client_text;
 use serde_json::json;
 
@@ -16,12 +17,35 @@ fn event(name: &[u8], reason: Option<&str>) -> EventEntry {
     serde_json::from_value(event).unwrap()
 }
 
+fn renamed(from: &[u8], to: &[u8]) -> EventEntry {
+    let previous = PreviousHostnames { hostname: client_text(from), assigned_hostname: None };
+    EventEntry { previous: Some(previous), ..event(to, None) }
+}
+
+#[test]
+fn a_change_that_a_script_cannot_see_causes_no_call() {
+    let mut recorded = renamed(b"a", b"b");
+    recorded.assigned_hostname = Some("printer".to_owned());
+    recorded.previous.as_mut().unwrap().assigned_hostname = Some("printer".to_owned());
+    let mut looked_up = renamed(b"a", b"b");
+    looked_up.details.as_mut().unwrap().reserved_hostname = Some("printer".to_owned());
+    for event in [recorded, looked_up, renamed(b"pc\0", b"pc")] {
+        for style in [Style::Dnsmasq, Style::Kea] {
+            assert!(style.calls(&event, 100).unwrap().is_empty(), "{style:?}: {event:?}");
+        }
+    }
+}
+
 #[test]
 fn no_octet_of_a_name_reaches_the_program_unchecked() {
     for name in (0..=u8::MAX).flat_map(|octet| [[octet, b'a'], [b'a', octet]]) {
         for style in [Style::Dnsmasq, Style::Kea] {
-            let call = style.calls(&event(&name, None), 100).unwrap().remove(0);
-            for value in call.arguments.iter().chain(call.variables.values()) {
+            let events = [event(&name, None), renamed(&name, b"other")];
+            let calls =
+                Vec::from_iter(events.iter().flat_map(|event| style.calls(event, 100).unwrap()));
+            for value in
+                calls.iter().flat_map(|call| call.arguments.iter().chain(call.variables.values()))
+            {
                 let is_plain =
                     value.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c));
                 assert!(is_plain && !value.starts_with(['-', '.']), "{style:?}: {value:?}");
