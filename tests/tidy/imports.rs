@@ -96,6 +96,16 @@ const OURS: &[(&str, &[&str])] = &[
         ],
     ),
     (
+        "server-radius",
+        &[
+            "server-net",
+            "server-rules",
+            "replication-ledger",
+            "replication-member",
+            "replication-raft",
+        ],
+    ),
+    (
         "ops-daemon",
         &[
             "ops-api",
@@ -108,6 +118,7 @@ const OURS: &[(&str, &[&str])] = &[
             "ops-tables",
             "server-net",
             "server-dns",
+            "server-radius",
             "server-link",
             "server-wire",
             "server-rules",
@@ -198,6 +209,8 @@ const FOREIGN: &[(&str, &[&str])] = &[
     ("tokio-rustls", &["server-net", "server-requestor", "replication-raft", "ops-daemon"]),
     ("anyhow", &["ops", "ops-daemon", "server-relay", "tests"]),
     ("domain", &["server-dns"]),
+    ("radius-tokio", &["server-radius"]),
+    ("abol-core", &["server-radius"]),
     ("libloading", &["server-kerberos"]),
     ("hmac", &["server-wire", "server-dns", "ops-daemon", "ops-console"]),
     ("md-5", &["server-wire", "server-dns"]),

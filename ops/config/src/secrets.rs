@@ -72,6 +72,7 @@ pub fn replace_secrets(
         ("leasequery.secret", listed("leasequery", "secret")),
         ("dns.key", listed("dns", "key")),
         ("hook", root.take("hook").map(|list| list.items()).unwrap_or_default()),
+        ("radius", root.take("radius").into_iter().collect()),
     ];
     for (list, items) in lists {
         for mut item in items.iter().filter_map(|item| item.section()) {

@@ -5,7 +5,9 @@ use crate::feed::dhcpd_log;
 use crate::monitor::Monitor;
 use crate::monitor::findings::{PacketPath, Sockets};
 use ops_config::MemberConfig;
-use server_net::{ListenError, Listeners, NetConfig, OfferTable, PacketThreads, Rates, Service};
+use server_net::{
+    Authorizer, ListenError, Listeners, NetConfig, OfferTable, PacketThreads, Rates, Service,
+};
 use server_rules::MemberFacts;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
@@ -48,6 +50,7 @@ pub(crate) fn serve(
     listeners: Listeners,
     monitor: &Monitor,
     offers: Arc<OfferTable>,
+    authorizer: Arc<dyn Authorizer>,
 ) -> Result<PacketThreads, ServeError> {
     let (running, paths) = (&monitor.sources.running, &monitor.coverage.own);
     let me = MemberFacts {
@@ -59,6 +62,7 @@ pub(crate) fn serve(
     running.member.set_offered(Arc::new(move |range| held.let_go(range, clock.lease_time())));
     let log = dhcpd_log::start(&config.log).map_err(ServeError::DhcpdLog)?;
     let mut service = Service::new(running.member.clone(), me, offers)
+        .with_authorizer(authorizer)
         .with_dhcpd_log(log)
         .with_path_log(config.relay_coverage.then(|| Arc::clone(&paths.log)));
     paths.follow(running);

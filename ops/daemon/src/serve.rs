@@ -49,6 +49,7 @@ use replication_raft::{
 };
 use server_link::ReservedPort;
 use server_net::{LeasequeryListeners, LeasequeryThread, LeasequeryTls, ListenError, OfferTable};
+use server_radius::Access;
 use server_rules::OfferLimits;
 use server_rules::leasequery::AnsweringMember;
 use std::future::Future;
@@ -146,6 +147,7 @@ pub async fn serve(
     audit.attach(shared.recorder());
     let records = Arc::new(ConsoleRecords::new(replies));
     let offers = Arc::new(OfferTable::new(OfferLimits::default()));
+    let radius_access = Arc::new(Access::new(running.member.clone(), Arc::clone(&offers)));
     let sources = Sources {
         running: running.clone(),
         records: Arc::clone(&records),
@@ -157,7 +159,13 @@ pub async fn serve(
     let monitor = Monitor::new(sources, CoverageWatch::open(&config), Meter::new(taps));
     let (packets, requestors) = match listeners {
         Some(listeners) => {
-            let packets = dhcp::serve(&config, listeners, &monitor, Arc::clone(&offers))?;
+            let packets = dhcp::serve(
+                &config,
+                listeners,
+                &monitor,
+                Arc::clone(&offers),
+                radius_access.clone(),
+            )?;
             let me = AnsweringMember { id: config.id, server_identifier: dhcp::server_id(&config) };
             let requestors = leasequery.map(|leasequery| leasequery.serve(me, &running));
             (Some(packets), requestors.transpose()?)
@@ -212,6 +220,7 @@ pub async fn serve(
         leasequery: leasequery_tls,
     };
     server_dns::describe();
+    server_radius::describe();
     let names = server_dns::Executor::new(Arc::new(running.member.clone()));
     let member_of_names = running.clone();
     let authority_names = move || member_of_names.authority_names();
@@ -232,6 +241,7 @@ pub async fn serve(
         tokio::spawn(watch_disk(config.data_dir.clone())),
         tokio::spawn(running.member.clone().follow_drain_plans()),
         tokio::spawn(names.run()),
+        tokio::spawn(radius_access.run()),
         tokio::spawn(certificates.clone().warn(|| runtime::now().seconds() as i64)),
         tokio::spawn(reload.run(hangup)),
         admin_runtime.spawn(member_addresses::watch(config.clone(), certificates.clone())),

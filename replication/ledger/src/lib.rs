@@ -49,6 +49,8 @@ pub use cluster::partner_down::{
 };
 pub use cluster::resumed::{Displaced, Resumed};
 pub use cluster::tokens::{SecretHash, TOKENS_LEN_MAX, Token, TokenRole, Tokens};
+pub use hosts::key_index::KeyIndex;
+pub use hosts::radius::RadiusRecord;
 pub use hosts::reserved::{Reserved, reserved_in, rival_of_hosts};
 pub use hosts::revisions::HostRevision;
 pub use hosts::scope::HostScope;
@@ -112,6 +114,7 @@ pub use settings::leasequery::{
 };
 pub use settings::named_key::{NamedKey, NamedKeyRef};
 pub use settings::pools::{Allocation, PoolRules};
+pub use settings::radius::{MacFormat, RadiusSettings, UserNameSource};
 pub use settings::reservations::{Reservation, ReservationKey};
 pub use settings::revisions::{ConfigChange, ConfigRevision};
 pub use settings::subnet_ids::SubnetIds;

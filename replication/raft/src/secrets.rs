@@ -12,8 +12,11 @@
 
 use crate::clock::Entropy;
 use aws_lc_rs::aead::{AES_256_GCM_SIV, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
-use replication_ledger::{DnsKey, Hook, LeasequerySecret, Octets, Settings};
+use replication_ledger::{DnsKey, Hook, LeasequerySecret, Octets, RadiusSettings, Settings};
 use std::io;
+
+const RADIUS_SECRET: &[u8] = b"radius.secret";
+const RADIUS_PASSWORD: &[u8] = b"radius.password";
 
 /// The key with which the servers of a cluster encrypt the secrets of the configuration.
 #[derive(Clone)]
@@ -70,8 +73,8 @@ impl ClusterKey {
         self.encrypt(b"sign-in", &[0; 16])
     }
 
-    /// Encrypts the keys of DNS servers, and the secrets of requestors and hooks. The source text
-    /// is left as it is.
+    /// Encrypts the keys of DNS servers, and the secrets of requestors, hooks and RADIUS. The source
+    /// text is left as it is.
     pub fn encrypt_settings(&self, settings: &mut Settings) {
         for key in settings.dns.iter_mut().flat_map(|dns| &mut dns.keys) {
             key.secret = self.encrypt(&place_of_dns_key(key), &key.secret);
@@ -82,6 +85,26 @@ impl ClusterKey {
         for hook in settings.hooks.iter_mut().filter(|hook| !hook.secret.is_empty()) {
             hook.secret = self.encrypt(&place_of_hook(hook), &hook.secret);
         }
+        if let Some(radius) = &mut settings.radius {
+            radius.secret = self.encrypt(RADIUS_SECRET, &radius.secret);
+            if !radius.password.is_empty() {
+                radius.password = self.encrypt(RADIUS_PASSWORD, &radius.password);
+            }
+        }
+    }
+
+    /// Returns the RADIUS settings with their secret and password in plain text, or `None` if
+    /// these cannot be decrypted.
+    pub fn decrypt_radius(&self, radius: &RadiusSettings) -> Option<RadiusSettings> {
+        let secret = self.decrypt(RADIUS_SECRET, &radius.secret);
+        let password = match radius.password.is_empty() {
+            true => Some(Octets::default()),
+            false => self.decrypt(RADIUS_PASSWORD, &radius.password),
+        };
+        if secret.is_none() || password.is_none() {
+            tracing::error!(event = "secret_unreadable", what = "radius");
+        }
+        Some(RadiusSettings { secret: secret?, password: password?, ..radius.clone() })
     }
 
     /// Decrypts the keys of DNS servers. A key that cannot be decrypted has an empty secret then.

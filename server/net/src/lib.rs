@@ -34,6 +34,7 @@ pub use health::{RefusedReply, SeenRelay, SocketHealth, SocketOverflow};
 pub use leasequery::tcp::{LeasequeryListeners, LeasequeryThread, run_leasequery};
 pub use leasequery::tls::{LeasequeryTls, TlsFileError};
 pub use metrics::{describe, describe6};
+pub use packets::authorization::{Authorizer, Resume};
 pub use packets::rate::Rates;
 pub use packets::route_check::RouteCheck;
 pub use packets::service::{LineSink, OfferTable, Service, SharedPathLog};

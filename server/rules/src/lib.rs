@@ -30,6 +30,7 @@ pub mod limits;
 mod network_index;
 mod partner;
 mod policy;
+pub mod radius;
 mod records;
 mod revocation;
 mod sightings;

@@ -190,3 +190,14 @@ pub const PATH_EXPIRY_SECONDS: u32 = 7 * 86_400;
 /// For how long a new leasequery connection waits for a server that is not serving, before it gets an
 /// answer that is marked as incomplete.
 pub const LEASEQUERY_RETURN_WAIT: Duration = Duration::from_secs(2);
+
+/// The lease time of a client that RADIUS cannot be asked about, in seconds.
+pub const RADIUS_PROVISIONAL_SECONDS: u32 = 300;
+
+/// The time after which RADIUS is asked again about a rejected client, or about one whose address
+/// could not be used, in seconds.
+pub const RADIUS_RETRY_SECONDS: u32 = 60;
+
+/// The longest time that a new subscriber waits for its address from RADIUS to become assignable,
+/// in seconds.
+pub const RADIUS_ADDRESS_WAIT_SECONDS: u32 = 3;

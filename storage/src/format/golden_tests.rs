@@ -272,6 +272,7 @@ fn samples(version: Version) -> Vec<(&'static str, Vec<u8>)> {
     if version >= ledger::IdentifyBy4::SINCE {
         samples.extend(samples_with_ports(version));
         samples.extend(samples_with_hostnames(version));
+        samples.extend(samples_with_radius(version));
         let encode = |settings: &_| encode_settings(version, settings);
         samples
             .push(("key-settings", sample(settings_tests::with_values(), encode, decode_settings)));
@@ -374,6 +375,42 @@ fn samples_with_ports(version: Version) -> Vec<(&'static str, Vec<u8>)> {
         ("port-host", sample(host, |host| encode_host(version, host), decode_host)),
         ("port-journal-record", sample(record, encode_journaled, decode_journal_record)),
         ("port-settings", sample(settings, |all| encode_settings(version, all), decode_settings)),
+    ]
+}
+
+/// The settings of RADIUS, and a host from an Access-Accept.
+fn samples_with_radius(version: Version) -> Vec<(&'static str, Vec<u8>)> {
+    use encoding::*;
+    let mut settings = settings_tests::clients();
+    settings.subnets[0].clients.uses_radius = true;
+    settings.radius = Some(Box::new(ledger::RadiusSettings {
+        servers: vec![([192, 0, 2, 30], 1812).into()],
+        accounting_servers: vec![([192, 0, 2, 31], 1813).into()],
+        secret: b"secret"[..].into(),
+        password: b"password"[..].into(),
+        nas_address: [192, 0, 2, 1].into(),
+        nas_identifier: "dhcp".to_owned(),
+        user_name: ledger::UserNameSource::RemoteId,
+        user_name6: ledger::UserNameSource::Key("line".to_owned()),
+        mac_format: ledger::MacFormat { separator: "-".to_owned(), is_upper_case: true },
+        recheck_seconds: 3600,
+        admits_all_if_unreachable: true,
+        reject_limit_percent: 30,
+        interim_seconds: 600,
+    }));
+    let record = ledger::RadiusRecord {
+        hardware: contract::sample().hardware,
+        circuit_id: b"7"[..].into(),
+        session_seconds: Some(900),
+        class_attributes: [b"gold"[..].into()].into(),
+        ignored: ["pool silver".into()].into(),
+    };
+    let key = ledger::ReservationKey::RemoteId(b"modem"[..].into());
+    let host =
+        ledger::Host { radius: Some(Box::new(record)), ..ledger::Host::new("radius", [key]) };
+    vec![
+        ("radius-host", sample(host, |host| encode_host(version, host), decode_host)),
+        ("radius-settings", sample(settings, |all| encode_settings(version, all), decode_settings)),
     ]
 }
 

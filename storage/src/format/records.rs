@@ -34,6 +34,7 @@ use replication_ledger::{
 };
 use replication_ledger::{Details, IdentifyBy4, NamedKey, RelaySource};
 use replication_ledger::{KerberosAccount, KerberosCause, KerberosFault, NameOwnership};
+use replication_ledger::{MacFormat, RadiusRecord, RadiusSettings, UserNameSource};
 use std::collections::VecDeque;
 
 fields! {
@@ -73,7 +74,16 @@ fields! {
             16 history_keep_seconds, 17 hooks;
         since 7: 18 waits_after_restart, 19 ipv6;
         since 8: 20 single_server_relays, 21 merges_vendor_options;
-        since 9: 22 keys;
+        since 9: 22 keys, 23 radius;
+    }
+    RadiusSettings {
+        since 9: 1 servers, 2 accounting_servers, 3 secret, 4 password, 5 nas_address,
+            6 nas_identifier, 7 user_name, 8 user_name6, 9 mac_format, 10 recheck_seconds,
+            11 admits_all_if_unreachable, 12 reject_limit_percent, 13 interim_seconds;
+    }
+    MacFormat { since 9: 1 separator, 2 is_upper_case; }
+    RadiusRecord {
+        since 9: 1 hardware, 2 circuit_id, 3 session_seconds, 4 class_attributes, 5 ignored;
     }
     Settings6 {
         since 7: 1 options, 2 subnets, 3 prefix_pools, 4 server_duid, 5 former_server_duids,
@@ -100,6 +110,7 @@ fields! {
             10 rates, 11 reconfigure, 12 address_registration, 13 fqdn, 14 name_suffix, 15 names;
         since 8: 16 addresses_per_mac_max, 17 prefixes_per_mac_max, 18 ias_per_type_max,
             20 global_and_local;
+        since 9: 21 uses_radius;
     }
     Class6 { since 7: 1 options, 2 lifetimes, 3 addresses, 4 prefixes; }
     ClassLimits6 { since 7: 1 total, 2 per_line; }
@@ -142,7 +153,7 @@ fields! {
             11 addresses_per_mac_max, 12 rates, 13 fqdn, 14 name_suffix, 15 names;
         since 7: 16 has_default_mac_limit, 17 always_broadcast, 18 unrequested_options,
             19 routers_with_routes;
-        since 9: 20 identify_by;
+        since 9: 20 identify_by, 21 uses_radius;
     }
     MessageRates { since 6: 1 client, 2 circuit, 3 relay; }
     NameRules {
@@ -203,7 +214,7 @@ fields! {
         since 6: 1 name, 2 vpn, 3 subnet, 4 keys, 5 addresses, 6 host_name, 7 options,
             8 options_source, 9 boot, 10 classes, 11 is_blocked, 12 note, 13 changed_index;
         since 7: 14 lease_seconds, 15 labels, 16 ipv6;
-        since 9: 17 allows_transfer;
+        since 9: 17 allows_transfer, 18 radius;
     }
     HostChange { since 6: 1 name, 2 replaces, 3 host; }
 }
@@ -268,6 +279,9 @@ variants! {
     ClassFamily { since 7: 0 Ipv4, 1 Ipv6, 2 All; }
     IdentifyBy { since 7: 0 Duid, 1 Mac, 2 RemoteId, 3 SubscriberId, 4 InterfaceId; }
     IdentifyBy4 { since 9: 0 Client, 1 CircuitId, 2 RemoteId, 3 SubscriberId; }
+    UserNameSource {
+        since 9: 0 Mac, 1 ClientId, 2 CircuitId, 3 RemoteId, 4 SubscriberId, 5 Key(name);
+    }
     MacSource {
         since 7: 0 Relay, 1 Frame, 2 LinkLocal, 3 Duid;
         since 8: 4 DocsisCmts, 5 DocsisModem, 6 RemoteId;

@@ -146,7 +146,7 @@ macro_rules! plain {
 pub(super) use plain;
 
 plain!(bool, u8, u16, u32, u64, String, Box<str>, std::net::Ipv4Addr, std::net::SocketAddr);
-plain!(i32, std::net::Ipv6Addr);
+plain!(i32, std::net::Ipv6Addr, std::net::IpAddr);
 
 // The containers have the bytes that bincode gives them.
 

@@ -162,6 +162,7 @@ impl ClientKeys {
             unrequested_options: self.unrequested_options.clone(),
             routers_with_routes: self.routers_with_routes.unwrap_or(usual.routers_with_routes),
             identify_by: self.identify_by.unwrap_or(usual.identify_by),
+            uses_radius: false,
         }
     }
 }

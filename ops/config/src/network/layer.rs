@@ -43,6 +43,8 @@ pub(super) struct Layer<'a> {
     pub(super) conditionals: Vec<Conditional>,
     /// The settings for the IPv6 subnets of the cluster or network.
     pub(super) ipv6: Rc<Layer6>,
+    /// True if the file has `[radius]`.
+    pub(super) has_radius: bool,
 }
 
 /// A `[[network]]`: the common settings of the subnets on one link.
@@ -92,6 +94,7 @@ impl<'a> Layer<'a> {
             ipv6: Rc::new(Layer6::of_cluster(root, &definitions, &mut settings.ipv6)),
             definitions: Rc::new(definitions),
             conditionals: Vec::new(),
+            has_radius: false,
         }
     }
 
@@ -142,6 +145,7 @@ impl<'a> Layer<'a> {
             class_names: Rc::clone(&self.class_names),
             class_families: Rc::clone(&self.class_families),
             keys: Rc::clone(&self.keys),
+            has_radius: self.has_radius,
             ipv6: Rc::clone(&self.ipv6),
         }
     }

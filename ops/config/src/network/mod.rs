@@ -22,6 +22,7 @@ pub(crate) mod options;
 mod outline;
 mod placed;
 mod pools;
+mod radius;
 mod span;
 pub(crate) mod v6;
 pub(crate) mod validate;
@@ -193,6 +194,8 @@ fn read(
     settings.vendor_classes = layer::vendor_classes(&mut root, &cluster.definitions);
     settings.keys = keys::read(&mut root, &cluster.definitions);
     cluster.keys = settings.keys[..].into();
+    let radius_section = root.take("radius");
+    cluster.has_radius = radius_section.is_some();
     settings.classes = classes::read(&mut root, &cluster);
     cluster.class_names = Rc::new(settings.classes.iter().map(|c| c.name.clone()).collect());
     cluster.class_families = settings.classes.iter().map(|class| class.family).collect();
@@ -226,6 +229,7 @@ fn read(
         }
         section.finish();
     }
+    radius::read(radius_section, &mut settings);
     settings.hooks = hooks::read(root.take("hook"));
     // Zones do not count as uses. After a VPN's last subnet is removed, its names must still be
     // deleted from its zone.
@@ -341,6 +345,7 @@ fn read_subnet<'a>(
     let layer = named.map_or(cluster, |known| &known.layer).with(&mut section);
     let pools = Pools::read(&mut section, &layer);
     let reservations = listed(section.take("reservation"));
+    let uses_radius = radius::is_used(&mut section, cluster.has_radius);
     section.finish();
     let names = layer.names();
     let reservations = reservations.filter_map(|item| read_reservation(item, names)).collect();
@@ -355,7 +360,10 @@ fn read_subnet<'a>(
         lease: layer.lease.times(),
         boot: layer.boot,
         reservations,
-        clients: layer.clients.rules(layer.lease.quarantine_seconds()),
+        clients: ClientRules {
+            uses_radius,
+            ..layer.clients.rules(layer.lease.quarantine_seconds())
+        },
         vpn: layer.vpn,
         conditionals: layer.conditionals,
         description,

@@ -764,6 +764,21 @@ pub const EVENTS: &[(&str, &str)] = &[
                            cluster; see `reason`.",
     ),
     (
+        "radius_server_down",
+        "A RADIUS server has sent no valid reply for 6 seconds; see `reason`. If no other server \
+         replies, `radius.unreachable` decides about new clients. Known subscribers are still served.",
+    ),
+    ("radius_server_back", "A RADIUS server replies again."),
+    (
+        "radius_rejects_unusual",
+        "A RADIUS server rejected more than `radius.reject_limit` percent of a sample of known \
+         subscribers, so its rejections no longer block anybody. Check its subscriber database.",
+    ),
+    (
+        "radius_rejects_usual",
+        "A RADIUS server accepts most known subscribers again, so its rejections take effect.",
+    ),
+    (
         "secret_unreadable",
         "A secret in the configuration cannot be decrypted and is ignored. The cluster was \
          restored from a backup that did not include the cluster's keys. Apply network.toml again.",

@@ -9,6 +9,7 @@ use crate::{
     KeyRange, Layout, LeaseKey, LeaseKeys, Outcome, Refusal, ReplacedHost, ReservationKey,
     Reserved, Settings, Spaces, Version,
 };
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -107,7 +108,7 @@ impl<T: LedgerTable> Applying<'_, T> {
         }
         has_no_reservation(&self.table.globals().settings, &table_of(&wanted))?;
         // New spaces count only if no host is refused.
-        let mut spaces = None;
+        let mut new_spaces: Option<Spaces> = None;
         for (name, host) in wanted {
             let Some(host) = host else { continue };
             let globals = self.table.globals();
@@ -118,13 +119,17 @@ impl<T: LedgerTable> Applying<'_, T> {
             has_room(&globals.settings, self.table.hosts(), &host)?;
             let mut host = Host { changed_index: self.index, ..Arc::unwrap_or_clone(host) };
             if host.ipv6.is_some() {
-                let spaces = spaces.get_or_insert_with(|| globals.spaces.clone());
-                set_lease_keys(&mut host, spaces, globals)?;
-                has_room6(Layout { spaces, ..Layout::of(&*self.table) }, &host)?;
+                let mut spaces =
+                    new_spaces.take().map_or(Cow::Borrowed(&globals.spaces), Cow::Owned);
+                set_lease_keys(&mut host, &mut spaces, globals)?;
+                has_room6(Layout { spaces: &spaces, ..Layout::of(&*self.table) }, &host)?;
+                if let Cow::Owned(spaces) = spaces {
+                    new_spaces = Some(spaces);
+                }
             }
             self.table.set_host(&name, Some(Arc::new(host)));
         }
-        if let Some(spaces) = spaces {
+        if let Some(spaces) = new_spaces {
             self.table.globals_mut().spaces = spaces;
         }
         Ok(())
@@ -217,9 +222,17 @@ fn has_room(settings: &Settings, hosts: &HostTable, host: &Host) -> Result<(), R
     }
 }
 
-fn set_lease_keys(host: &mut Host, spaces: &mut Spaces, globals: &Globals) -> Result<(), Refusal> {
+/// The spaces are copied only if the host needs a new one.
+fn set_lease_keys(
+    host: &mut Host,
+    spaces: &mut Cow<'_, Spaces>,
+    globals: &Globals,
+) -> Result<(), Refusal> {
     let is_vpn = |number| globals.vpns.contains_key(&number);
-    let keys: Option<_> = host.leases6().map(|lease| spaces.add(host.vpn, lease, is_vpn)).collect();
+    let key_of = |lease| {
+        spaces.key_of(host.vpn, lease).or_else(|| spaces.to_mut().add(host.vpn, lease, is_vpn))
+    };
+    let keys: Option<_> = host.leases6().map(key_of).collect();
     if let Some(own) = &mut host.ipv6 {
         own.lease_keys = LeaseKeys(keys.ok_or(Refusal::WrongKey)?);
     }

@@ -17,6 +17,8 @@
 //! - *An address of a host counts only while it is in a subnet* of the configuration, which may
 //!   change. So the owner of the address depends on both.
 
+pub(crate) mod key_index;
+pub(crate) mod radius;
 pub(crate) mod reserved;
 pub(crate) mod revisions;
 pub(crate) mod scope;
@@ -27,10 +29,11 @@ use crate::{
     OptionValue, OptionValue6, Prefix, Prefix6, ReservationKey, Subnet, VpnAddress, VpnNumber,
     VpnRange, stable_hash_64,
 };
-use std::collections::BTreeMap;
+use key_index::KeyIndex;
+use radius::RadiusRecord;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, Ipv6Addr};
 use std::ops::Bound::{Excluded, Unbounded};
-use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 /// A client that the operator knows.
@@ -70,6 +73,8 @@ pub struct Host {
     pub changed_index: u64,
     /// Its reservations and options for DHCPv6. Most hosts have none.
     pub ipv6: Option<Box<Host6>>,
+    /// Set if the host was created from an Access-Accept.
+    pub radius: Option<Box<RadiusRecord>>,
 }
 
 /// The part of a host that only DHCPv6 uses. Its DUIDs are among [`Host::keys`].
@@ -123,6 +128,7 @@ impl Host {
             labels: Box::default(),
             changed_index: 0,
             ipv6: None,
+            radius: None,
         }
     }
 
@@ -198,7 +204,7 @@ pub struct HostChange {
 }
 
 /// A key of a client, as messages and hosts have it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum HostKey<'a> {
     /// The client identifier (option 61).
     ClientIdentifier(&'a [u8]),
@@ -238,6 +244,20 @@ impl<'a> HostKey<'a> {
         })
     }
 
+    /// Returns the key as a host stores it.
+    pub fn to_stored(self) -> ReservationKey {
+        match self {
+            HostKey::ClientIdentifier(value) => ReservationKey::ClientIdentifier(value.into()),
+            HostKey::Hardware(hardware) => ReservationKey::Hardware(*hardware),
+            HostKey::CircuitId(value) => ReservationKey::CircuitId(value.into()),
+            HostKey::RemoteId(value) => ReservationKey::RemoteId(value.into()),
+            HostKey::SubscriberId(value) => ReservationKey::SubscriberId(value.into()),
+            HostKey::RelayId(value) => ReservationKey::RelayId(value.into()),
+            HostKey::Duid(value) => ReservationKey::Duid(value.into()),
+            HostKey::Named(key) => ReservationKey::Named(Box::new(key.to_stored())),
+        }
+    }
+
     /// The key of a client that sent a client identifier.
     pub fn of_client(client: &'a ClientKey) -> Option<HostKey<'a>> {
         client.identifier().map(HostKey::ClientIdentifier)
@@ -268,33 +288,16 @@ impl<'a> HostKey<'a> {
     }
 }
 
-/// The position of a host in the index of keys. Hosts of many subnets may have the same key, such
-/// as the first port of each switch. So positions are ordered by VPN and subnet before the number.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct KeyPlace {
-    hash: u64,
-    vpn: VpnNumber,
-    /// See [`HostScope::number`].
-    scope: u64,
-    /// Keeps different keys with the same hash apart.
-    number: u32,
-}
-
-impl KeyPlace {
-    /// All positions of keys with this hash, for clients of this VPN and subnet.
-    fn all(hash: u64, vpn: VpnNumber, scope: HostScope) -> RangeInclusive<KeyPlace> {
-        let at = |number| KeyPlace { hash, vpn, scope: scope.number(), number };
-        at(0)..=at(u32::MAX)
-    }
-}
-
 /// All hosts. They are in an `Arc`, so that they can be written to disk without a copy.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HostTable {
     by_name: BTreeMap<Box<str>, Arc<Host>>,
-    by_key: BTreeMap<KeyPlace, Arc<Host>>,
-    /// How many keys of each kind there are.
-    kinds: [u64; KINDS_LEN],
+    /// The hosts of the operator.
+    by_key: KeyIndex,
+    /// The hosts from RADIUS. They may have the same keys as those of the operator.
+    radius_by_key: KeyIndex,
+    /// The names of the hosts whose [`RadiusRecord::ignored`] is not empty.
+    incomplete_radius_hosts: BTreeSet<Box<str>>,
     /// The number of values that hosts have for each `[[key]]`, by its name.
     key_uses: BTreeMap<Octets, u64>,
     by_address: BTreeMap<VpnAddress, Arc<Host>>,
@@ -361,49 +364,36 @@ impl HostTable {
         }
     }
 
-    /// All hosts with this key.
+    /// All hosts of the operator with this key.
     pub fn with_key<'t, 'k>(
         &'t self,
         key: HostKey<'k>,
     ) -> impl Iterator<Item = &'t Arc<Host>> + use<'t, 'k> {
-        let (kind, _) = key.parts();
-        let hash = key.hash();
-        let first = KeyPlace { hash, vpn: VpnNumber::GLOBAL, scope: 0, number: 0 };
-        let range = (self.kinds[kind] > 0).then(|| self.by_key.range(first..));
-        let places = range.into_iter().flatten().take_while(move |(place, _)| place.hash == hash);
-        // A host with two subnets has two places.
-        let places = places.filter(|(place, host)| {
-            host.scopes().next().is_some_and(|it| it.number() == place.scope)
-        });
-        places.map(|(_, host)| host).filter(move |host| host.has_key(key))
+        self.by_key.with_key(key)
     }
 
-    /// The host with this key for the clients of this VPN and subnet.
-    fn at(&self, key: HostKey<'_>, vpn: VpnNumber, scope: HostScope) -> Option<&Arc<Host>> {
-        let hosts = self.by_key.range(KeyPlace::all(key.hash(), vpn, scope));
-        hosts
-            .map(|(_, host)| host)
-            .find(|host| host.has_key(key) && host.scopes().any(|it| it == scope))
-    }
-
-    /// The host of a client with these keys, the most important key first. `link` has the subnets
-    /// of the client's link. If several have a host with the same key, the lowest counts, so that
-    /// all members and all messages agree.
+    /// Does [`KeyIndex::find`] among the hosts of the operator.
     pub fn find(
         &self,
         vpn: VpnNumber,
         keys: &[Option<HostKey<'_>>],
         link: impl Iterator<Item: Into<HostScope>> + Clone,
     ) -> Option<&Host> {
-        if self.is_empty() {
-            return None;
-        }
-        let known = keys.iter().flatten().filter(|key| self.kinds[key.parts().0] > 0);
-        known.into_iter().find_map(|key| {
-            let here = link.clone().filter_map(|subnet| self.at(*key, vpn, subnet.into()));
-            let here = here.min_by_key(|host| (host.subnet, host.subnet6()));
-            here.or_else(|| self.at(*key, vpn, HostScope::Vpn)).map(|host| &**host)
-        })
+        self.by_key.find(vpn, keys, link)
+    }
+
+    /// Returns the hosts that were created from Access-Accepts. Each has one key and one scope.
+    pub fn radius(&self) -> &KeyIndex {
+        &self.radius_by_key
+    }
+
+    /// Returns the names of the RADIUS hosts that lack an address or a pool of their Access-Accept.
+    pub fn incomplete_radius_hosts(&self) -> &BTreeSet<Box<str>> {
+        &self.incomplete_radius_hosts
+    }
+
+    fn key_index_of(&mut self, host: &Host) -> &mut KeyIndex {
+        if host.radius.is_some() { &mut self.radius_by_key } else { &mut self.by_key }
     }
 
     /// The host that this address is reserved for, also if the address is in no subnet.
@@ -447,7 +437,8 @@ impl HostTable {
         &'t self,
         host: &'h Host,
     ) -> impl Iterator<Item = &'t Arc<Host>> + use<'t, 'h> {
-        let others = host.scoped_keys().filter_map(|(key, scope)| self.at(key, host.vpn, scope));
+        let index = if host.radius.is_some() { &self.radius_by_key } else { &self.by_key };
+        let others = host.scoped_keys().filter_map(|(key, scope)| index.at(key, host.vpn, scope));
         others.filter(|other| other.name != host.name)
     }
 
@@ -457,14 +448,8 @@ impl HostTable {
         if let Some(old) = self.by_name.remove(name) {
             self.fingerprint ^= version_hash(&old);
             self.count_key_uses(&old, -1);
-            for (key, scope) in old.scoped_keys() {
-                let all = KeyPlace::all(key.hash(), old.vpn, scope);
-                let place = self.by_key.range(all).find(|(_, host)| host.name == old.name);
-                if let Some(place) = place.map(|(place, _)| *place) {
-                    self.by_key.remove(&place);
-                    self.kinds[key.parts().0] -= 1;
-                }
-            }
+            self.key_index_of(&old).remove(&old);
+            self.incomplete_radius_hosts.remove(name);
             for address in old.vpn_addresses() {
                 self.by_address.remove(&address);
             }
@@ -476,13 +461,9 @@ impl HostTable {
             }
         }
         let Some(host) = host else { return };
-        for (key, scope) in host.scoped_keys() {
-            let all = KeyPlace::all(key.hash(), host.vpn, scope);
-            let last = self.by_key.range(all.clone()).next_back();
-            // Different keys seldom have the same hash, so there are always numbers left.
-            let number = last.map_or(0, |(place, _)| place.number.wrapping_add(1));
-            self.by_key.insert(KeyPlace { number, ..*all.start() }, Arc::clone(&host));
-            self.kinds[key.parts().0] += 1;
+        self.key_index_of(&host).insert(&host);
+        if host.radius.as_ref().is_some_and(|record| !record.ignored.is_empty()) {
+            self.incomplete_radius_hosts.insert(name.into());
         }
         for address in host.vpn_addresses() {
             self.by_address.insert(address, Arc::clone(&host));

@@ -160,7 +160,7 @@ pub fn rival_of_hosts<'a>(
     settings: &'a Settings,
     hosts: &HostTable,
 ) -> Option<(LeaseKey, &'a Reservation)> {
-    let subnets = settings.subnets.iter().filter(|_| !hosts.is_empty());
+    let subnets = settings.subnets.iter().filter(|_| hosts.len() > hosts.radius().len());
     let mut all = subnets.flat_map(|subnet| subnet.reservations.iter().map(move |r| (subnet, r)));
     let (subnet, found) = all.find(|(subnet, r)| r.rival(subnet, hosts).is_some())?;
     Some((subnet.at(found.address), found))

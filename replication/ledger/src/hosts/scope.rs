@@ -15,7 +15,7 @@ pub enum HostScope {
 
 impl HostScope {
     /// Stands for the scope in an index of millions of keys. IPv6 subnets may have the same number.
-    pub(super) fn number(self) -> u64 {
+    pub fn number(self) -> u64 {
         match self {
             HostScope::Vpn => 0,
             HostScope::Subnet(it) => {

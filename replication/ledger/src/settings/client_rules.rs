@@ -92,6 +92,8 @@ pub struct ClientRules {
     pub routers_with_routes: bool,
     /// The identifier to which an address belongs [AV-Q16].
     pub identify_by: IdentifyBy4,
+    /// RADIUS authorizes and accounts for the clients. All subnets of a link have the same value.
+    pub uses_radius: bool,
 }
 
 impl Default for ClientRules {
@@ -118,6 +120,7 @@ impl Default for ClientRules {
             unrequested_options: None,
             routers_with_routes: false,
             identify_by: IdentifyBy4::default(),
+            uses_radius: false,
         }
     }
 }

@@ -43,6 +43,11 @@ impl KeyDefinition {
         self.fields().all(|field| matches!(field, Field::RelaySubOption(_)))
     }
 
+    /// True if every lease stores all fields that the key uses.
+    pub fn is_stored_with_leases(&self) -> bool {
+        self.fields().all(StoredFields::has)
+    }
+
     /// Returns the value for the line with these sub-options, if the key identifies a line.
     pub fn value_of_line<'a>(
         &self,
@@ -56,7 +61,7 @@ impl KeyDefinition {
     /// Returns the value for the holder of a lease. Returns `None` if the holder does not have the
     /// key, or if the lease does not store all fields that the key uses.
     pub fn value_of_lease(&self, lease: StoredFields<'_>) -> Option<ValueBuffer> {
-        let is_known = self.family.has(lease.is_ipv6()) && self.fields().all(StoredFields::has);
+        let is_known = self.family.has(lease.is_ipv6()) && self.is_stored_with_leases();
         is_known.then(|| self.value_for(&lease, |condition| condition.holds_for(&lease)))?
     }
 

@@ -10,6 +10,7 @@ pub(crate) mod keys;
 pub(crate) mod leasequery;
 pub(crate) mod named_key;
 pub(crate) mod pools;
+pub(crate) mod radius;
 pub(crate) mod reservations;
 pub(crate) mod revisions;
 pub(crate) mod subnet_ids;
@@ -19,8 +20,8 @@ pub(crate) mod values;
 use crate::{
     Allocation, Boot, Class, ClientRules, ComputedPart, Conditional, ConfigChange, ConfigRevision,
     DnsSettings, Hook, KeyDefinition, LeasequerySettings, MemberId, Octets, PacketRules, PoolRules,
-    Reservation, Settings6, SubnetDescription, VendorClass, Version, Vpn, VpnAddress, VpnNumber,
-    VpnRange,
+    RadiusSettings, Reservation, Settings6, SubnetDescription, VendorClass, Version, Vpn,
+    VpnAddress, VpnNumber, VpnRange,
 };
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -288,6 +289,8 @@ pub struct Settings {
     pub hooks: Vec<Hook>,
     /// Subnets, pools and options of DHCPv6.
     pub ipv6: Settings6,
+    /// Settings for RADIUS. None if it is not used.
+    pub radius: Option<Box<RadiusSettings>>,
 }
 
 /// A member that asserts partner-down by itself. It is only one of a pair: if both members of a cut
@@ -326,6 +329,7 @@ impl Default for Settings {
             history_keep_seconds: 7 * 24 * 3600,
             hooks: Vec::new(),
             ipv6: Settings6::default(),
+            radius: None,
         }
     }
 }

@@ -20,7 +20,7 @@ pub struct NamedKey {
 }
 
 /// A [`NamedKey`] that borrows its parts, as from a message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct NamedKeyRef<'a> {
     name: &'a [u8],
     scope: &'a [u8],
@@ -61,6 +61,14 @@ impl<'a> NamedKeyRef<'a> {
     /// Returns a value of a key that the configuration defines.
     pub fn defined(name: &'a str, value: &'a [u8]) -> NamedKeyRef<'a> {
         NamedKeyRef { name: name.as_bytes(), scope: &[], value }
+    }
+
+    pub(crate) fn to_stored(self) -> NamedKey {
+        NamedKey { name: self.name.into(), scope: self.scope.into(), value: self.value.into() }
+    }
+
+    pub(crate) fn name(self) -> &'a [u8] {
+        self.name
     }
 
     /// True for the built-in key.

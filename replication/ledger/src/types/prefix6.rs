@@ -50,6 +50,17 @@ impl Prefix6 {
         self.len == 128
     }
 
+    /// True if no client may have this address, because of its interface identifier (RFC 5453).
+    // [V-09] Subnet-Router anycast, the block of IANA, and subnet anycast.
+    pub fn has_reserved_interface_id(&self) -> bool {
+        matches!(
+            self.address.segments()[4..],
+            [0, 0, 0, 0]
+                | [0x200, 0x5eff, 0xfe00..=0xfeff, _]
+                | [0xfdff, 0xffff, 0xffff, 0xff80..=0xffff]
+        )
+    }
+
     /// Last address.
     pub fn last(&self) -> Ipv6Addr {
         (u128::from(self.address) | bits_after(self.len)).into()

@@ -1,5 +1,6 @@
 //! The packet path that both families share: sockets, batches, limits and threads.
 
+pub(crate) mod authorization;
 pub(crate) mod direct_link;
 pub(crate) mod family;
 pub(crate) mod limit_events;

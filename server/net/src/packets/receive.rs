@@ -7,6 +7,7 @@ use crate::limits::{
     REQUEST_LEN_MAX, STOP_CHECK_EVERY, STOP_WAIT_MAX,
 };
 use crate::metrics::ThreadCounters;
+use crate::packets::authorization::Queries;
 use crate::packets::family::Family;
 use crate::packets::limit_events::LimitEvents;
 use crate::packets::local_address::LocalAddress;
@@ -74,6 +75,8 @@ pub(crate) struct BatchOutput<F: Family> {
     pub(crate) recent: Vec<F::Recent>,
     /// The evidence of relay coverage.
     pub(crate) paths: Vec<PathMessage>,
+    /// The queries for RADIUS.
+    pub(crate) queries: Queries<F>,
     /// See [`server_rules::DecisionContext::is_late`]. It is set before each batch.
     pub(crate) is_late: bool,
     /// Keeps its state from batch to batch.
@@ -99,6 +102,7 @@ impl<F: Family> Default for BatchOutput<F> {
             pending,
             recent,
             paths: Vec::new(),
+            queries: Queries::default(),
             is_late: false,
             flood,
             rates,
@@ -285,6 +289,7 @@ pub(crate) fn serve_batch<'b, P: LeaseBackend, F: Family>(
     service.health.note_refused(counters.refused.take());
     output.outbox.clear();
     propose(dispatcher, socket_id, output, received_at);
+    output.queries.submit(dispatcher, socket_id, counters);
     revocations::propose(&service.backend, std::mem::take(&mut counters.revocations));
     F::remember(service, &mut output.recent);
     service.note_paths(&mut output.paths);

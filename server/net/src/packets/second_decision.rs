@@ -1,4 +1,5 @@
-//! Decides once more about a message whose promise has failed for a passing reason.
+//! Decides once more about a message that has waited for RADIUS, or whose promise has failed for a
+//! passing reason.
 //!
 //! Either the member has changed its phase while the promise was in flight, or the ledger has refused
 //! an IA because another member was faster. To the rules, the second decision is a duplicate of the
@@ -113,6 +114,18 @@ impl<F: Family> SecondDecisions<F> {
         waiting.push(WaitingMessage { octets, datagram, attempt });
         self.added.notify_one();
         true
+    }
+
+    /// Takes a message that has waited for RADIUS. Returns false if there is no room.
+    pub(crate) fn resume(
+        &self,
+        datagram: &Datagram<'_, F>,
+        socket_id: SocketId,
+        now: Instant,
+    ) -> bool {
+        let Datagram { octets, source, local, hardware, .. } = *datagram;
+        let kept = KeptDatagram { position: 0..octets.len(), source, local, hardware };
+        self.add(Some(kept), octets, FirstAttempt { socket_id, received_at: now, ended: None })
     }
 
     /// Waits for a message or the stop. Returns all waiting messages.

@@ -3,6 +3,7 @@
 use crate::backend::LeaseBackend;
 use crate::health::SocketHealth;
 use crate::limits::PROMISES_IN_FLIGHT_MAX;
+use crate::packets::authorization::Authorizer;
 use crate::packets::overload::CommitWindow;
 use crate::packets::rate::Rates;
 use crate::recent::RecentClientTable;
@@ -13,6 +14,7 @@ use replication_ledger::{Command, LedgerView, Settings, Timestamp, VpnAddress, V
 use replication_member::RepeatFacts;
 use server_rules::coverage::{PathLog, PathMessage};
 use server_rules::leasequery::ReplayGuard;
+use server_rules::radius::RadiusChecks;
 use server_rules::{DecisionContext, MemberFacts, NetworkIndex, OfferLimits, Offers, V6};
 use std::cell::Cell;
 use std::hash::{BuildHasher, Hasher, RandomState};
@@ -51,6 +53,12 @@ impl OfferTable {
         !offers.is_empty()
     }
 
+    /// Calls `body` with the recent answers of RADIUS. No message is decided meanwhile, so it must
+    /// be quick, and it must not read the ledger.
+    pub fn with_radius_checks<R>(&self, body: impl FnOnce(&mut RadiusChecks) -> R) -> R {
+        body(&mut self.0.lock().radius)
+    }
+
     /// Locks the offers. A thread that also needs the ledger must lock the ledger first.
     pub(crate) fn lock(&self) -> MutexGuard<'_, Offers> {
         self.0.lock()
@@ -79,6 +87,7 @@ pub struct Service<P> {
     pub(crate) health: Arc<SocketHealth>,
     pub(crate) dhcpd_log: Option<LineSink>,
     paths: Option<SharedPathLog>,
+    pub(crate) authorizer: Option<Arc<dyn Authorizer>>,
 }
 
 /// The paths on which this server has received clients. No other lock is taken while it is held.
@@ -110,6 +119,7 @@ impl<P: LeaseBackend> Service<P> {
             health: Arc::default(),
             dhcpd_log: None,
             paths: None,
+            authorizer: None,
         }
     }
 
@@ -146,6 +156,11 @@ impl<P: LeaseBackend> Service<P> {
     /// Sets the table for relay coverage. Without one, paths are not tracked.
     pub fn with_path_log(self, paths: Option<SharedPathLog>) -> Service<P> {
         Service { paths, ..self }
+    }
+
+    /// Sets the receiver of RADIUS queries. Without one, clients that need an answer get no reply.
+    pub fn with_authorizer(self, authorizer: Arc<dyn Authorizer>) -> Service<P> {
+        Service { authorizer: Some(authorizer), ..self }
     }
 
     pub(crate) fn tracks_paths(&self) -> bool {

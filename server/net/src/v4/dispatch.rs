@@ -154,7 +154,7 @@ enum MessageResult {
     /// The reply depends on the outcome of a command.
     Proposed,
     /// The table of recent clients does not get the message: it is a leasequery, or is processed
-    /// again after a probe.
+    /// again after a probe or an answer of RADIUS.
     Unrecorded,
 }
 
@@ -249,7 +249,11 @@ fn process<P: LeaseBackend>(
     let decided = if is_new && let Err(reason) = output.rates.admit(parsed, message_type, rates) {
         let may_repeat = output.rates.may_repeat(message_type);
         let facts = |address| repeat_facts(service, &output.commands, address);
-        match may_repeat.then(|| repeat(parsed, arrival, context, offers, facts)).flatten() {
+        let repeated =
+            may_repeat.then(|| repeat(parsed, arrival, context, offers, facts)).flatten();
+        // A message beyond the rate limits causes no RADIUS request.
+        offers.radius.take_query();
+        match repeated {
             Some(Repeated::FromMemory(ack, permit)) => {
                 let (message_type, yiaddr) = (ack.message_type(), ack.yiaddr());
                 let to = to(message_type, yiaddr, ack.is_always_broadcast());
@@ -272,7 +276,12 @@ fn process<P: LeaseBackend>(
             Some(Repeated::ThroughGate(..)) | None => return Err(reason),
         }
     } else {
-        decide(parsed, arrival, context, offers)
+        let decided = decide(parsed, arrival, context, offers);
+        let reason = if let Intent::Drop(reason) = decided { Some(reason) } else { None };
+        if output.queries.collect(offers, reason, datagram) {
+            return Ok(MessageResult::Unrecorded);
+        }
+        decided
     };
     let intent = match decided {
         Intent::Probe(probe) if datagram.passes >= PROBES_PER_MESSAGE_MAX => {
@@ -283,7 +292,10 @@ fn process<P: LeaseBackend>(
         Intent::Probe(probe) if !service.prober.add(probe, datagram, received_on.socket_id) => {
             count_probe(ProbeResult::Skipped);
             offers.probed(probe.address);
-            decide(parsed, arrival, context, offers)
+            let decided = decide(parsed, arrival, context, offers);
+            // The first decision has already left the same query.
+            offers.radius.take_query();
+            decided
         }
         decided => decided,
     };

@@ -104,6 +104,12 @@ impl<P: LeaseBackend> Batch<'_, P> {
             0 => self.decide_new(&parsed, datagram.local, context).unwrap_or_else(Intent::Drop),
             _ => decide(&parsed, context, self.offers),
         };
+        let reason = if let Intent::Drop(reason) = intent { Some(reason) } else { None };
+        if self.output.queries.collect(self.offers, reason, datagram) {
+            // The message is recorded at its second decision.
+            context.findings.take();
+            return;
+        }
         // The sender is a permitted relay agent even if another server answers this client.
         let is_accepted =
             !matches!(intent, Intent::Drop(reason) if reason != DropReason::NotMyBucket);
@@ -226,7 +232,10 @@ impl<P: LeaseBackend> Batch<'_, P> {
         };
         let may_repeat = output.rates.may_repeat(message_type);
         let facts = |key| repeat_facts(self.service, &output.commands, key);
-        match may_repeat.then(|| repeat(parsed, context, self.offers, facts)).flatten() {
+        let repeated = may_repeat.then(|| repeat(parsed, context, self.offers, facts)).flatten();
+        // A message beyond the rate limits causes no RADIUS request.
+        self.offers.radius.take_query();
+        match repeated {
             Some(Repeated::FromMemory(plan)) => Ok(Intent::Reply(plan)),
             Some(Repeated::ThroughGate(key, intent)) if output.rates.may_write(key) => Ok(intent),
             Some(Repeated::ThroughGate(..)) | None => Err(reason),

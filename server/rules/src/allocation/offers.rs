@@ -16,6 +16,7 @@
 use crate::allocation::doubts::Doubts;
 use crate::allocation::uncommitted::Uncommitted;
 use crate::limits::{OFFER_SECONDS, OFFERS_MAX, OFFERS_PER_CIRCUIT_MAX};
+use crate::radius::RadiusChecks;
 use crate::sightings::Sightings;
 use crate::v6::{Infrastructure, Reconfigures};
 use replication_ledger::{
@@ -87,6 +88,8 @@ pub struct Offers {
     pub infrastructure: Infrastructure,
     /// The addresses that the partner may have given out without this server's knowledge.
     pub doubts: Doubts,
+    /// The recent answers of RADIUS.
+    pub radius: RadiusChecks,
 }
 
 #[derive(Debug)]
@@ -184,6 +187,7 @@ impl Offers {
             waiting,
             declined,
             infrastructure: Infrastructure::seeded(seed),
+            radius: RadiusChecks::seeded(seed),
             ..self
         }
     }

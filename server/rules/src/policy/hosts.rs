@@ -2,6 +2,7 @@
 
 use crate::network_index::NetworkIndex;
 use crate::policy::keys::{BuiltInKeys, KeyValues};
+use crate::radius::radius_host_of_lease;
 use crate::v4::parsed_message::RelayOptions;
 use replication_ledger::{
     Binding, ClientKey, HardwareAddress, Host, HostKey, HostTable, NamedKeyRef, Settings,
@@ -52,6 +53,7 @@ pub fn host_of_lease<'h>(
     index: &NetworkIndex,
 ) -> Option<&'h Host> {
     let mut named = KeyValues::new(settings, |key| key.value_of_lease(binding.stored_fields()));
+    let of_radius = || radius_host_of_lease(binding, hosts, settings, index);
     if let Some(lease) = binding.ipv6() {
         let codes = [
             SubOptionCode::CIRCUIT_ID,
@@ -66,11 +68,11 @@ pub fn host_of_lease<'h>(
         );
         let subnet = settings.ipv6.subnet_position(lease.vpn(), lease.link());
         let link = subnet.map_or(&[][..], |subnet| index.v6.host_scopes(subnet));
-        return named.find_host(hosts, lease.vpn(), &keys, link.iter().copied());
+        return named.find_host(hosts, lease.vpn(), &keys, link.iter().copied()).or_else(of_radius);
     }
     let relay = RelayOptions::stored(binding.details.relay_agent_information());
     let link = settings.subnet_position(binding.address).map_or(&[][..], |place| index.link(place));
     let prefixes = link.iter().filter_map(|place| Some(settings.subnets.get(*place)?.prefix));
     let keys = host_keys(&binding.client, &binding.hardware, &relay);
-    named.find_host(hosts, binding.address.vpn, &keys, prefixes)
+    named.find_host(hosts, binding.address.vpn, &keys, prefixes).or_else(of_radius)
 }

@@ -4,10 +4,11 @@ use crate::context::Arrival;
 use crate::policy::classes::ExpressionInputs;
 use crate::policy::given_names::GivenNames;
 use crate::policy::keys::KeyValues;
+use crate::radius::{self, Admission};
 use crate::v4::parsed_message::RelayOptions;
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{
-    ClientKey, DraftNumbers, HardwareAddress, Host, Location, MemberId, VpnNumber,
+    ClientKey, DraftNumbers, HardwareAddress, Host, Location, MemberId, Subnet, VpnNumber,
 };
 use server_wire::{Message, MessageType, Op};
 use std::net::Ipv4Addr;
@@ -26,6 +27,10 @@ pub(crate) struct Request<'m> {
     pub(crate) preferred_server: Option<MemberId>,
     /// The host of this client. It is known after its link.
     pub(crate) host: Option<&'m Host>,
+    /// The lowest subnet of its link, if RADIUS must authorize the client. It is known after its link.
+    pub(crate) radius_link: Option<&'m Subnet>,
+    /// The result of [`Request::authorize`].
+    pub(crate) admission: Admission,
     /// Its values of the named keys. They are known after its link.
     pub(crate) keys: KeyValues<'m>,
     /// True if an address on the client's link is reserved for it.
@@ -47,9 +52,9 @@ impl<'m> Request<'m> {
         self.message.server_identifier().filter(|named| !named.is_unspecified())
     }
 
-    /// True if the operator has blocked this client.
-    pub(crate) fn is_blocked(&self) -> bool {
-        self.host.is_some_and(|host| host.is_blocked)
+    /// Returns the reason why the client gets no lease, if its host is blocked.
+    pub(crate) fn block_reason(&self) -> Option<DropReason> {
+        radius::block_reason(self.host)
     }
 
     /// True if the message came through a relay agent.

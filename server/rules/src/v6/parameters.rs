@@ -40,6 +40,7 @@ pub(super) fn lifetimes<V: LedgerView>(
         Some(_) => configured.valid_seconds,
         None => uncontested(configured.valid_seconds, choice.key, client, context),
     };
+    let valid_seconds = valid_seconds.min(request.admission.lease_seconds_max(request.host));
     at_most(configured, valid_seconds.min(context.view.valid_limit_seconds().unwrap_or(u32::MAX)))
 }
 

@@ -1,18 +1,22 @@
 //! One message of a client, resolved: its link first, then its host, reservations and classes.
 
+use super::association::Association;
 use super::classes::{self, Inputs};
 use super::link::Link;
 use super::parsed_message::ParsedMessage;
 use super::redundant_routers;
+use crate::allocation::offers::Offers;
 use crate::context::DecisionContext;
 use crate::policy::classes::ClassSet;
 use crate::policy::given_names::GivenNames;
 use crate::policy::hosts::host_keys6;
 use crate::policy::keys::{BuiltInKeys, KeyValues};
+use crate::radius::{self, Admission, Applicant};
+use crate::records::recent;
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{
-    HardwareAddress, Host, HostKey, IdentifyBy, Identity6, LedgerView, Line, Octets, Prefix6,
-    Reservation6, ReservationKey, Settings, Subnet6,
+    Binding, BindingState, HardwareAddress, Host, HostKey, IdentifyBy, Identity6, LedgerView, Line,
+    Octets, Prefix6, Reservation6, ReservationKey, Settings, Subnet6,
 };
 use server_wire::v6::Message;
 use std::net::Ipv6Addr;
@@ -38,6 +42,10 @@ pub(super) struct Request<'m> {
     pub(super) keys: KeyValues<'m>,
     pub(super) reservations: Vec<&'m Reservation6>,
     pub(super) classes: ClassSet,
+    /// True if RADIUS must authorize the client.
+    needs_radius: bool,
+    /// The result of [`Request::authorize`].
+    pub(super) admission: Admission,
 }
 
 impl<'m> Request<'m> {
@@ -74,6 +82,8 @@ impl<'m> Request<'m> {
             keys: KeyValues::default(),
             reservations: Vec::new(),
             classes: ClassSet::default(),
+            needs_radius: false,
+            admission: Admission::default(),
         })
     }
 
@@ -96,10 +106,58 @@ impl<'m> Request<'m> {
             index.reservations(link.settings, link.positions, named.with(&keys)),
         );
         self.keys = named;
+        self.needs_radius = link.named.clients.uses_radius && !self.is_known();
+        if self.needs_radius {
+            let prefixes = link.subnets().map(|subnet| subnet.prefix);
+            self.host =
+                context.view.hosts().radius().find(link.vpn, &[self.radius_key()], prefixes);
+        }
         self.classes = classes::of(self);
         context.found6(link.subnets().next(), self.classes, context.findings.get().mac_source);
         let is_ignored = self.classes.of(self.settings).any(|class| class.is_ignored);
         if is_ignored { Err(DropReason::IgnoredClass) } else { Ok(()) }
+    }
+
+    /// Checks that RADIUS lets a recognized client ask for leases.
+    ///
+    /// # Errors
+    /// Those of [`radius::admit`].
+    pub(super) fn authorize<V: LedgerView>(
+        &mut self,
+        ias: &[Association<'_>],
+        context: &DecisionContext<'m, V>,
+        offers: &mut Offers,
+    ) -> Result<(), DropReason> {
+        if !self.needs_radius {
+            return Ok(());
+        }
+        let link = self.link;
+        let lowest = link.subnets().map(|subnet| subnet.prefix).min();
+        let applicant = Applicant {
+            vpn: link.vpn,
+            link: lowest.unwrap_or(link.named.prefix).into(),
+            key: self.radius_key(),
+            hardware: &self.hardware,
+            circuit_id: self.parsed.interface_id(),
+            host: self.host,
+        };
+        let is_on_link = |lease: &Binding| {
+            lease.ipv6().is_some_and(|lease| lease.vpn() == link.vpn && !link.is_elsewhere(lease))
+        };
+        let has_lease = || {
+            let mut leases =
+                ias.iter().flat_map(|ia| recent(context.view.bindings_of_client(&ia.client)));
+            leases.any(|lease| lease.state == BindingState::Active && is_on_link(lease))
+        };
+        self.admission = radius::admit(&applicant, has_lease, context, offers)?;
+        Ok(())
+    }
+
+    /// Returns the key by which RADIUS knows the client.
+    fn radius_key(&self) -> Option<HostKey<'_>> {
+        let source = &radius::access_settings(self.settings)?.user_name6;
+        let built_in = self.host_keys().into_iter().flatten();
+        built_in.chain(self.keys.host_keys()).find(|key| source.selects(*key))
     }
 
     /// Returns the built-in keys by which the operator may name the client, the most important one first.
@@ -172,8 +230,8 @@ impl<'m> Request<'m> {
 
     /// Checks that the operator lets this client be served on its link.
     pub(super) fn check_admitted(&self) -> Result<(), DropReason> {
-        if self.host.is_some_and(|host| host.is_blocked) {
-            return Err(DropReason::Blocked);
+        if let Some(reason) = radius::block_reason(self.host) {
+            return Err(reason);
         }
         let is_served = self.is_served_by(self.link.named)
             || self.link.subnets().any(|subnet| self.is_served_by(subnet));

@@ -211,6 +211,30 @@ table! {
         "An operator has blocked this client. Run `leasehold host show NAME` to see whether the \
          operator left a note. To unblock the client, run `leasehold host set NAME --blocked \
          false`.";
+    /// RADIUS has rejected the client.
+    RadiusRejected => "radius_rejected": Deliberate,
+        "The RADIUS server rejected this client. Look up its user name in that server's log and \
+         database. RADIUS is asked again at the client's first message after a minute.";
+    /// The message lacks the identifier by which RADIUS knows clients.
+    RadiusNoUserName => "radius_no_user_name": Failure,
+        "The subnet uses RADIUS, but the message lacks the identifier that `radius.user_name` \
+         selects. Configure the relay agent to add it, choose another `user_name`, or add a host \
+         reservation for this client.";
+    /// RADIUS has not answered in time.
+    RadiusPending => "radius_pending": FailureIfRepeated,
+        "RADIUS did not answer within 3 seconds, or too many clients are waiting for it. The \
+         client is served at its first attempt after the answer arrives. If this continues, check \
+         the RADIUS servers with `leasehold status`.";
+    /// No RADIUS server answers, and the client is new.
+    RadiusUnreachable => "radius_unreachable": Failure,
+        "No RADIUS server sends a valid reply, so new clients cannot be authorized. Known \
+         subscribers are still served. Run `leasehold status` to see the state of each server. \
+         A wrong `radius.secret` has the same effect.";
+    /// An answer of RADIUS could not be stored, and the client is new.
+    RadiusNoQuorum => "radius_no_quorum": Failure,
+        "This server has no quorum, so it cannot store the RADIUS authorization of a new client. \
+         Known subscribers are still served. Restore the quorum, or set `radius.unreachable = \
+         \"all\"` beforehand to give new clients short leases in this situation.";
     /// The client is in a class whose messages are ignored.
     IgnoredClass => "ignored_class": Deliberate,
         "The client matches a class that has `ignore = true`. If the client should not be in that \
@@ -365,6 +389,9 @@ table! {
     "the client is blocked": Deliberate,
         "An operator has blocked this client, so its lease will not be renewed. Run `leasehold \
          host show NAME` to see whether the operator left a note.";
+    "RADIUS has rejected the client": Deliberate,
+        "The RADIUS server rejected this subscriber at a recheck, so its lease is not renewed. \
+         Look up its user name in that server's log and database.";
     "an address of its own waits for the client": Routine,
         "A different address is reserved for this client. The client was sent a DHCPNAK and will \
          request the reserved address. No action is needed.";

@@ -62,6 +62,7 @@ pub(crate) fn clients() -> Settings {
     let address = Ipv4Addr::new(10, 0, 0, 9);
     let subnet = Subnet {
         clients: ClientRules {
+            uses_radius: false,
             identify_by: Default::default(),
             rapid_commit: true,
             bootp: BootpService::Automatic,

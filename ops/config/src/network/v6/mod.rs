@@ -19,7 +19,9 @@ use super::placed::{Placed, listed, placed, values};
 use crate::value;
 use ops_config_file::{ConfigValue, Section};
 use prefix_pools::PrefixPools;
-use replication_ledger::{Octets, Prefix6, Range6, Reservation6, Settings, Subnet6, VpnNumber};
+use replication_ledger::{
+    ClientRules6, Octets, Prefix6, Range6, Reservation6, Settings, Subnet6, VpnNumber,
+};
 use std::collections::BTreeMap;
 use std::net::Ipv6Addr;
 
@@ -89,6 +91,7 @@ fn read_subnet<'a>(
         interface_ids: placed(section.take("interface_ids"), value::identifier),
         reservations: reservations.collect(),
     };
+    let uses_radius = super::radius::is_used(&mut section, cluster.has_radius);
     section.finish();
     let mut reservations = values(&places.reservations);
     reservations.sort_by_key(|reservation| (reservation.address, reservation.prefix));
@@ -101,7 +104,7 @@ fn read_subnet<'a>(
         relays: values(&places.relays),
         interface_ids: values(&places.interface_ids),
         lifetimes: layer.lifetimes.active(),
-        clients: layer.client_rules(&outer.clients),
+        clients: ClientRules6 { uses_radius, ..layer.client_rules(&outer.clients) },
         options: layer.options,
         conditionals: layer.conditionals,
         reservations,

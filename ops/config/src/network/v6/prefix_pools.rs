@@ -1,6 +1,5 @@
 //! `[[prefix_pool]]`: the prefixes that are delegated to routers.
 
-use super::validate::on_link;
 use super::{Placed, listed, placed, pools};
 use crate::network::description;
 use crate::network::layer::Layer;
@@ -107,7 +106,7 @@ impl<'a> PrefixPools<'a> {
         let used: BTreeSet<&u32> =
             settings.subnets.iter().flat_map(|it| &it.prefix_pools).collect();
         for (position, (pool, item)) in (0..).zip(&self.sorted) {
-            let mut links = on_link(settings, pool.vpn.number(), pool.prefix);
+            let mut links = settings.on_link(pool.vpn.number(), pool.prefix);
             if let Some(link) = links.find(|link| pool.overlaps(link.range())) {
                 item.fail(format!(
                     "this pool would delegate {link}, which is already used by a subnet; add \

@@ -1,6 +1,5 @@
 //! `[[subnet6.reservation]]`, and the checks that the reservations of hosts share with it.
 
-use super::validate::on_link;
 use super::{Places, options};
 use crate::expression::Names;
 use crate::network::span::overlaps;
@@ -42,15 +41,12 @@ pub(super) fn read(item: &ConfigValue<'_>, names: Names<'_>) -> Option<Reservati
 /// Parses an address that a client may have.
 pub(crate) fn address(text: &str) -> Result<Ipv6Addr, String> {
     let address = value::address6(text)?;
-    // [V-09] Subnet-Router anycast, the block of IANA, and subnet anycast.
-    match address.segments()[4..] {
-        [0, 0, 0, 0]
-        | [0x200, 0x5eff, 0xfe00..=0xfeff, _]
-        | [0xfdff, 0xffff, 0xffff, 0xff80..=0xffff] => Err(format!(
+    match Prefix6::single(address).has_reserved_interface_id() {
+        true => Err(format!(
             "{address} has a reserved interface identifier (RFC 5453); choose another \
                 address"
         )),
-        _ => Ok(address),
+        false => Ok(address),
     }
 }
 
@@ -81,7 +77,7 @@ pub fn obstacle(settings: &Settings6, vpn: VpnNumber, lease: Prefix6) -> Option<
     if lease.is_address() {
         return None;
     }
-    let link = on_link(settings, vpn, lease).next()?;
+    let link = settings.on_link(vpn, lease).next()?;
     Some(format!("{lease} overlaps the subnet {link}; choose another prefix"))
 }
 

@@ -3,7 +3,7 @@
 use super::Places;
 use crate::network::outline::{self, Outline};
 use crate::value;
-use replication_ledger::{IdentifyBy, Prefix6, Range6, Settings, Settings6, Subnet6, VpnNumber};
+use replication_ledger::{IdentifyBy, Prefix6, Range6, Settings, Settings6, Subnet6};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Reports all conflicts between subnets. `places` has one entry for each of them.
@@ -90,18 +90,4 @@ fn warn_of_shared_identity(settings: &Settings6, places: &[Places<'_>]) {
             subnet.prefix
         ));
     }
-}
-
-/// Returns the parts of a prefix in which clients of a subnet have their addresses. A subnet that is
-/// larger than a /64 may also contain delegated prefixes, so only its address pools count.
-pub(super) fn on_link(
-    settings: &Settings6,
-    vpn: VpnNumber,
-    prefix: Prefix6,
-) -> impl Iterator<Item = Prefix6> {
-    let links = settings.subnets_near(vpn, prefix).iter().flat_map(|subnet| {
-        let of_pools = subnet.pools.iter().map(|pool| Prefix6::new(pool.range.first, 64));
-        (subnet.prefix.len >= 64).then_some(subnet.prefix).into_iter().chain(of_pools)
-    });
-    links.filter(move |link| link.overlaps(&prefix))
 }

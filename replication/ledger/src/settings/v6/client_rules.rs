@@ -96,6 +96,8 @@ pub struct ClientRules6 {
     pub name_suffix: String,
     /// Rules for the DNS names of these clients.
     pub names: NameRules,
+    /// RADIUS authorizes and accounts for the clients. All subnets of a link have the same value.
+    pub uses_radius: bool,
 }
 
 impl Default for ClientRules6 {
@@ -127,6 +129,7 @@ impl ClientRules6 {
             fqdn: ipv4.fqdn,
             name_suffix: ipv4.name_suffix,
             names: ipv4.names,
+            uses_radius: false,
         }
     }
 }

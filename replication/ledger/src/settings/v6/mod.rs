@@ -199,6 +199,17 @@ impl Settings6 {
         overlapping(&self.subnets, |it| (it.vpn.number(), it.prefix), vpn, prefix)
     }
 
+    /// Returns the parts of a prefix in which clients of a subnet have their addresses. A subnet
+    /// that is larger than a /64 may also contain delegated prefixes, so only its address pools
+    /// count.
+    pub fn on_link(&self, vpn: VpnNumber, prefix: Prefix6) -> impl Iterator<Item = Prefix6> {
+        let links = self.subnets_near(vpn, prefix).iter().flat_map(|subnet| {
+            let of_pools = subnet.pools.iter().map(|pool| Prefix6::new(pool.range.first, 64));
+            (subnet.prefix.len >= 64).then_some(subnet.prefix).into_iter().chain(of_pools)
+        });
+        links.filter(move |link| link.overlaps(&prefix))
+    }
+
     /// The prefix pools that overlap this prefix, perhaps in an excluded part, in order.
     pub fn prefix_pools_near(&self, vpn: VpnNumber, prefix: Prefix6) -> &[PrefixPool] {
         overlapping(&self.prefix_pools, |it| (it.vpn.number(), it.prefix), vpn, prefix)

@@ -10,6 +10,7 @@ use crate::context::DecisionContext;
 use crate::intent::Intent;
 use crate::policy::granted_times::INFINITE_SECONDS;
 use crate::policy::parameters::Parameters;
+use crate::radius::Admission;
 use crate::v4::allocation::allocator::{self, Choice};
 use crate::v4::allocation::{admission, no_address, probe};
 use crate::v4::answer::RequestState;
@@ -37,8 +38,13 @@ pub(super) fn bootp<'m, V: LedgerView>(
     other_key::recognize(request, context, offers);
     let relay = request.relay;
     request.locate(context, link.subnets().next(), &relay)?;
-    if request.is_blocked() {
-        return Err(DropReason::Blocked);
+    request.authorize(context, &relay, offers)?;
+    if let Some(reason) = request.block_reason() {
+        return Err(reason);
+    }
+    if request.admission == Admission::Provisional {
+        // A BOOTREPLY cannot grant a short lease.
+        return Err(DropReason::RadiusUnreachable);
     }
     if !request.message.header.ciaddr.is_unspecified() {
         return configure(request, link, context);

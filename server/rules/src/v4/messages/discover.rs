@@ -40,8 +40,9 @@ pub(super) fn discover<'m, V: LedgerView>(
     other_key::recognize(request, context, offers);
     let link = subnet_selection::select(request, context).ok_or(DropReason::NoSubnet)?;
     request.locate(context, link.subnets().next(), &relay)?;
-    if request.is_blocked() {
-        return Err(DropReason::Blocked);
+    request.authorize(context, &relay, offers)?;
+    if let Some(reason) = request.block_reason() {
+        return Err(reason);
     }
     if let Some(parameters) = ipv6_mostly(request, link, context) {
         return Ok(offer_nothing(request, parameters, IPV6_ONLY, context));
@@ -84,7 +85,7 @@ pub(super) fn discover<'m, V: LedgerView>(
         };
         return Ok(with_transfer(promise(request, grant, context), transfer));
     }
-    let lease_seconds = limited(lease_seconds, context);
+    let lease_seconds = limited(lease_seconds, request, context);
     let times = GrantedTimes::new(&subnet.lease, lease_seconds, &request.client);
     let identifier = server_identifier(request, &request.relay, context);
     let plan = ReplyPlan::offer(message, settings, identifier, parameters, address.ip, times);

@@ -43,6 +43,7 @@ pub fn decide<'m, V: LedgerView>(
     context: &DecisionContext<'m, V>,
     offers: &mut Offers,
 ) -> Intent<'m> {
+    offers.radius.query = None;
     let message = parsed.message;
     let numbers = &context.settings().leasequery.numbers;
     let intent = type_of(message, numbers).and_then(|message_type| match message_type {
@@ -131,9 +132,14 @@ struct Grant<'m> {
     shared_identifier: bool,
 }
 
-/// Limits a lease time to what this member may promise now.
+/// Limits a lease time to what this member may promise now, and to what RADIUS permits.
 // [AV-I4] Promises without a quorum are short. The reply has the promised time.
-fn limited<V: LedgerView>(lease_seconds: u32, context: &DecisionContext<'_, V>) -> u32 {
+fn limited<V: LedgerView>(
+    lease_seconds: u32,
+    request: &Request<'_>,
+    context: &DecisionContext<'_, V>,
+) -> u32 {
+    let lease_seconds = lease_seconds.min(request.admission.lease_seconds_max(request.host));
     context.view.lease_limit_seconds().map_or(lease_seconds, |limit| lease_seconds.min(limit))
 }
 
@@ -148,9 +154,10 @@ fn promise<'m, V: LedgerView>(
     let is_bootp = grant.state == RequestState::Bootp;
     let lease_seconds = match is_bootp {
         true => grant.lease_seconds,
-        false if reservation.is_some() => limited(grant.lease_seconds, context),
+        false if reservation.is_some() => limited(grant.lease_seconds, request, context),
         false => {
-            limited(uncontested(grant.lease_seconds, address, &request.client, context), context)
+            let seconds = uncontested(grant.lease_seconds, address, &request.client, context);
+            limited(seconds, request, context)
         }
     };
     let (message, settings) = (request.message, context.settings());

@@ -20,6 +20,7 @@ use crate::context::DecisionContext;
 use crate::intent::Intent;
 use crate::policy::granted_times::{granted, granted_again};
 use crate::policy::parameters::Parameters;
+use crate::radius::Admission;
 use crate::records::recent;
 use crate::revocation::Revocation;
 use crate::v4::allocation::adoption::{self, Adoption};
@@ -48,6 +49,7 @@ const NOT_FOR_CLASS: &str = "the address is not for clients of this class";
 const OWN_ADDRESS: &str = "an address of its own waits for the client";
 const NOT_FOR_CLIENTS: &str = "the address belongs to a router or a server";
 const BLOCKED: &str = "the client is blocked";
+const RADIUS_REJECTED: &str = "RADIUS has rejected the client";
 const HELD_BY_ANOTHER: &str = "another client has the address";
 const OTHER_LINE: &str = "the address belongs to another subscriber line";
 const GONE: &str = "the server of the offer does not answer";
@@ -180,8 +182,9 @@ fn select<'m, V: LedgerView>(
     request.locate(context, link.subnets().next(), &relay)?;
     let identifier = server_identifier(request, &request.relay, context);
     let nak = |text| Ok(Intent::Reply(ReplyPlan::nak(message, settings, identifier, text)));
-    if request.is_blocked() {
-        return blocked(context, nak);
+    request.authorize(context, &relay, offers)?;
+    if let Some(reason) = request.block_reason() {
+        return blocked(reason, context, nak);
     }
     let Some(subnet) = link.subnet_of(address.ip) else { return nak(WRONG_NETWORK) };
     let binding = binding_of(request, address, context);
@@ -193,7 +196,7 @@ fn select<'m, V: LedgerView>(
         return Err(DropReason::NotKnown);
     }
     if reservation.is_none() && !request.inputs.classes.may_use(subnet.pool_rules_of(address.ip)) {
-        return not_for_class(context, nak);
+        return not_for_class(request, context, nak);
     }
     if reservation.is_none() && is_infrastructure(address, binding, request, context) {
         return refuse(NOT_FOR_CLIENTS, context, nak);
@@ -275,7 +278,7 @@ fn verify<'m, V: LedgerView>(
     state: RequestState,
     (address, binding): (VpnAddress, Option<&'m Binding>),
     context: &DecisionContext<'m, V>,
-    offers: &Offers,
+    offers: &mut Offers,
 ) -> Decided<'m> {
     let message = request.message;
     let relay = effective_relay(request, binding);
@@ -295,8 +298,9 @@ fn verify<'m, V: LedgerView>(
     };
     request.inputs.stand_behind(relay, giaddr);
     request.locate(context, Some(subnet), &relay)?;
-    if request.is_blocked() {
-        return blocked(context, nak);
+    request.authorize(context, &relay, offers)?;
+    if let Some(reason) = request.block_reason() {
+        return blocked(reason, context, nak);
     }
     let reservation = allocator::reservation_at(request, subnet, address.ip, &relay);
     let adoption = adoption::decide(request, state, address, subnet, context);
@@ -323,7 +327,7 @@ fn verify<'m, V: LedgerView>(
     }
     // This follows from the configuration, which a member with a quorum knows.
     if reservation.is_none() && !request.inputs.classes.may_use(subnet.pool_rules_of(address.ip)) {
-        return not_for_class(context, nak);
+        return not_for_class(request, context, nak);
     }
     if adoption == Some(Adoption::Refused) {
         return nak(HELD_BY_ANOTHER);
@@ -483,12 +487,14 @@ fn binding_of<'m, V: LedgerView>(
 
 /// Decides about a blocked client. It must give up its address, and then gets no more replies.
 fn blocked<'m, V: LedgerView>(
+    reason: DropReason,
     context: &DecisionContext<'_, V>,
     nak: impl FnOnce(&'static str) -> Decided<'m>,
 ) -> Decided<'m> {
     // An isolated member may not know that the client is no longer blocked.
     match context.mode {
-        Mode::Isolated => Err(DropReason::Blocked),
+        Mode::Isolated => Err(reason),
+        _ if reason == DropReason::RadiusRejected => nak(RADIUS_REJECTED),
         _ => nak(BLOCKED),
     }
 }
@@ -531,10 +537,12 @@ fn refuse<'m, V: LedgerView>(
 
 /// Decides about a client whose classes do not permit its address.
 fn not_for_class<'m, V: LedgerView>(
+    request: &Request<'_>,
     context: &DecisionContext<'_, V>,
     nak: impl FnOnce(&'static str) -> Decided<'m>,
 ) -> Decided<'m> {
-    match knows_classes(context) {
+    // RADIUS may assign the missing class.
+    match knows_classes(context) && request.admission == Admission::Regular {
         true => nak(NOT_FOR_CLASS),
         false => Err(DropReason::NotForClass),
     }

@@ -52,6 +52,7 @@ pub fn decide<'m, V: LedgerView>(
     context: &DecisionContext<'m, V>,
     offers: &mut Offers,
 ) -> Intent<'m> {
+    offers.radius.query = None;
     let intent = decide_for_client(parsed, context, offers).unwrap_or_else(Intent::Drop);
     if let Intent::Promise { commands, reply } = &intent {
         commands.iter().for_each(|command| offers.count_toward_keys(command, context.now));
@@ -96,6 +97,12 @@ fn decide_for_client<'m, V: LedgerView>(
         return Err(DropReason::NotMyBucket);
     }
     request.recognize(context)?;
+    if matches!(
+        request.message.message_type,
+        MessageType::SOLICIT | MessageType::REQUEST | MessageType::RENEW | MessageType::REBIND
+    ) {
+        request.authorize(&ias, context, offers)?;
+    }
     handle(request, &ias, context, offers)
 }
 

@@ -10,6 +10,7 @@ use super::solicit::assign;
 use super::{Decided, address_pair};
 use crate::allocation::offers::Offers;
 use crate::context::DecisionContext;
+use crate::radius::Admission;
 use crate::revocation::Revocation;
 use crate::v6::allocation::{Choice, Search};
 use crate::v6::association::Association;
@@ -143,6 +144,10 @@ fn judge<'m, V: LedgerView>(
         Ok(choice) => choice,
         Err(reason @ DropReason::NotOnLink) if lease.is_address() => return Verdict::Wrong(reason),
         Err(reason) if !context.mode.commits() => return Verdict::Uncertain(reason),
+        // RADIUS may reserve the lease, or assign the class of its pool.
+        Err(reason) if search.request.admission == Admission::Provisional => {
+            return Verdict::Uncertain(reason);
+        }
         Err(DropReason::NotOnLink) if let Some(seconds) = deprecated_for(search, lease) => {
             return Verdict::Deprecated(seconds);
         }
@@ -231,7 +236,9 @@ fn replace<'m, V: LedgerView>(
     let has_leases = ia.named().next().is_some();
     match request.check_admitted() {
         Ok(()) => {}
-        Err(DropReason::Blocked) => return Ok(IaReply::unavailable(ia, DropReason::Blocked)),
+        Err(reason @ (DropReason::Blocked | DropReason::RadiusRejected)) => {
+            return Ok(IaReply::unavailable(ia, reason));
+        }
         Err(reason) => return Err(reason),
     }
     let may_create = request.message.message_type == MessageType::RENEW

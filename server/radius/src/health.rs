@@ -1,0 +1,133 @@
+//! What this member knows about one RADIUS server, from its own requests.
+
+use crate::limits::{DOWN_AFTER, NEXT_SERVER_AFTER};
+use std::collections::BTreeSet;
+use std::fmt;
+use std::net::SocketAddr;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// The reason why a server has sent no valid reply.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum Fault {
+    /// Nothing came back. Servers also discard requests with a wrong secret, or from an unknown
+    /// address.
+    #[default]
+    NoReply,
+    /// The operating system reported this error.
+    Network(String),
+    /// Its replies are signed with another secret.
+    WrongSecret,
+    /// Its replies lack Message-Authenticator.
+    Unsigned,
+}
+
+impl Fault {
+    /// True if the server is running, but its replies cannot be trusted.
+    pub fn is_misconfiguration(&self) -> bool {
+        matches!(self, Fault::WrongSecret | Fault::Unsigned)
+    }
+}
+
+impl fmt::Display for Fault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Fault::NoReply => "no reply",
+            Fault::Network(error) => error,
+            Fault::WrongSecret => "its replies are signed with another secret",
+            Fault::Unsigned => "its replies lack Message-Authenticator",
+        })
+    }
+}
+
+/// The state of a server at one moment.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ServerReport {
+    /// Its address.
+    pub address: SocketAddr,
+    /// The age of its last valid reply. `None` if there was none yet.
+    pub last_reply_age: Option<Duration>,
+    /// If it is down: for how long, and why.
+    pub down: Option<(Duration, Fault)>,
+}
+
+/// Logs the servers that have failed or recovered. `down` has those that were down before.
+pub(crate) fn log_changes(servers: &[ServerReport], down: &mut BTreeSet<SocketAddr>) {
+    down.retain(|address| servers.iter().any(|server| server.address == *address));
+    for ServerReport { address, down: failure, .. } in servers {
+        match failure {
+            Some((_, fault)) if down.insert(*address) => {
+                tracing::warn!(event = "radius_server_down", server = %address, reason = %fault);
+            }
+            None if down.remove(address) => {
+                tracing::info!(event = "radius_server_back", server = %address);
+            }
+            _ => {}
+        }
+    }
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Health {
+    last_reply: Option<Instant>,
+    /// The time of the first transmission after the last valid reply.
+    silent_since: Option<Instant>,
+    fault: Fault,
+}
+
+impl Health {
+    pub(crate) fn sent(&mut self, now: Instant) {
+        self.silent_since.get_or_insert(now);
+    }
+
+    pub(crate) fn failed(&mut self, fault: Fault) {
+        self.fault = fault;
+    }
+
+    /// Records a valid reply. Returns true if the server was down.
+    pub(crate) fn replied(&mut self, now: Instant) -> bool {
+        let was_down = self.silence(now) >= DOWN_AFTER;
+        *self = Health { last_reply: Some(now), ..Health::default() };
+        was_down
+    }
+
+    /// True if other servers are preferred to this one.
+    pub(crate) fn is_suspect(&self, now: Instant) -> bool {
+        self.silence(now) >= NEXT_SERVER_AFTER
+    }
+
+    pub(crate) fn report(&self, address: SocketAddr, now: Instant) -> ServerReport {
+        let silence = self.silence(now);
+        ServerReport {
+            address,
+            last_reply_age: self.last_reply.map(|at| now - at),
+            down: (silence >= DOWN_AFTER).then(|| (silence, self.fault.clone())),
+        }
+    }
+
+    fn silence(&self, now: Instant) -> Duration {
+        self.silent_since.map_or(Duration::ZERO, |since| now - since)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn server_is_down_only_after_unanswered_requests() {
+        let start = Instant::now();
+        let at = |seconds| start + Duration::from_secs(seconds);
+        let address = "192.0.2.30:1812".parse().unwrap();
+        let mut health = Health::default();
+        assert_eq!(health.report(address, at(100)).down, None, "nothing was sent");
+        health.sent(at(100));
+        health.sent(at(102));
+        health.failed(Fault::Unsigned);
+        assert!(health.is_suspect(at(102)));
+        assert_eq!(health.report(address, at(105)).down, None);
+        assert_eq!(health.report(address, at(106)).down, Some((DOWN_AFTER, Fault::Unsigned)));
+        assert!(health.replied(at(107)));
+        assert!(!health.is_suspect(at(200)));
+    }
+}

@@ -1,0 +1,41 @@
+//! The limits and timeouts of this crate.
+
+use std::time::Duration;
+
+/// The time until the first retransmission. Each further one doubles it (RFC 5080 section 2.2.1).
+pub const FIRST_TIMEOUT: Duration = Duration::from_secs(2);
+/// The time after which a request is given up.
+pub const REQUEST_DURATION_MAX: Duration = Duration::from_secs(30);
+/// The time after which the next server is asked too, and is preferred for further requests.
+pub const NEXT_SERVER_AFTER: Duration = Duration::from_secs(2);
+/// The time without a valid reply after which a server counts as down.
+pub const DOWN_AFTER: Duration = Duration::from_secs(6);
+/// The time for which one request waits that tests a server, or samples its answers.
+pub const TEST_DURATION_MAX: Duration = Duration::from_secs(7);
+
+/// The maximum number of Access-Requests of one member that wait for a reply.
+pub const ACCESS_IN_FLIGHT_MAX: usize = 64;
+/// The maximum number of subscribers that one member has queued or is asking about.
+pub const QUERIES_MAX: usize = 16_384;
+/// Rechecks are queued only while there are fewer queries than this.
+pub const RECHECKS_MAX: usize = 4096;
+/// The maximum number of DHCP messages that wait for an answer.
+pub const WAITING_MESSAGES_MAX: usize = 16_384;
+/// The maximum number of waiting messages of one subscriber, whose line may have several devices.
+pub const WAITING_PER_SUBSCRIBER_MAX: usize = 4;
+/// The longest wait of a DHCP message. Clients retransmit after four seconds.
+pub const MESSAGE_WAIT_MAX: Duration = Duration::from_secs(3);
+/// The interval at which a message is decided again while its address is not yet assignable.
+pub const ADDRESS_POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+/// The number of known subscribers that are asked about before one is blocked.
+pub const SAMPLE_LEN: usize = 20;
+/// Fewer rejections in a sample are never unusual.
+pub const UNUSUAL_REJECTS_MIN: usize = 5;
+/// The shortest time between two samples.
+pub const SAMPLE_INTERVAL_MIN: Duration = Duration::from_secs(1);
+/// The time between the samples of a server that rejects an unusual share of subscribers.
+pub const UNUSUAL_SAMPLE_INTERVAL: Duration = Duration::from_secs(15);
+
+/// The maximum number of addresses, prefixes, pools or Class attributes that are used from one reply.
+pub const VALUES_PER_ATTRIBUTE_MAX: usize = 8;
