@@ -1,7 +1,7 @@
 //! The fuzz targets of this crate. Each function panics if something does not hold, and returns
 //! true if the octets are accepted.
 
-use crate::format::encoding::{self, CommittedBatch, NEWEST, Plain, Stored};
+use crate::format::encoding::{self, CommittedBatch, NEWEST, Stored};
 use crate::ledger::backup;
 use crate::{StorageError, Table};
 use replication_ledger::{
@@ -68,9 +68,9 @@ fn cluster() -> Batch {
 fn record(octets: &[u8]) -> bool {
     let Some((kind, record)) = octets.split_first() else { return false };
     match kind {
-        0 => is_same(encoding::decode_binding(record).map(Plain)),
-        1 => is_same(encoding::decode_journal_record(record).map(Plain)),
-        2 => is_same(encoding::decode_names(record).map(Plain)),
+        0 => round_trips(record, encoding::decode_binding, encoding::encode_binding),
+        1 => round_trips(record, encoding::decode_journal_record, encoding::encode_journal_record),
+        2 => round_trips(record, encoding::decode_names, encoding::encode_names),
         3 => is_same(encoding::decode_globals(record)),
         4 => is_same(encoding::decode_settings(record)),
         5 => is_same(encoding::decode_host(record)),
@@ -84,6 +84,17 @@ fn is_same<T: Stored + PartialEq + Debug>(decoded: Result<T, StorageError>) -> b
     let encoded = encoding::encode_record(NEWEST, &value).expect("the newest version has it all");
     let again = encoding::decode_record::<T>(&encoded, "the same value");
     assert_eq!(again.ok().as_ref(), Some(&value));
+    true
+}
+
+/// Like [`is_same`], for a record that has fields after its plain form.
+fn round_trips<T: PartialEq + Debug>(
+    record: &[u8],
+    decode: fn(&[u8]) -> Result<T, StorageError>,
+    encode: fn(Version, &T) -> Vec<u8>,
+) -> bool {
+    let Ok(value) = decode(record) else { return false };
+    assert_eq!(decode(&encode(NEWEST, &value)).ok(), Some(value));
     true
 }
 
