@@ -29,7 +29,7 @@ from v6.packets import CLIENT_ID, IA_NA, IA_PD, SERVER_ID, Layer, Message, Type
 Calls = dict[str, dict[str, str]]
 
 SCRIPT = """#!/bin/sh
-{ echo "$# $*"; env | grep -E '^(DNSMASQ|QUERY.|(DELETED_)?LEASES?[46])_'; } >"$0.$$" && mv "$0.$$" "$0.$$.call"
+{ echo "$# $*"; env | grep -E '^(DNSMASQ|QUERY.|PKT.|SUBNET.|(DELETED_)?LEASES?[46])_'; } >"$0.$$" && mv "$0.$$" "$0.$$.call"
 """
 PAGE = (Path(__file__).resolve().parents[2] / "docs/reference/lease-scripts.md").read_text()
 MISSING = re.findall(r"`([A-Z0-9_*]+)`", "".join(re.findall("^Not set:.*", PAGE, re.MULTILINE)))

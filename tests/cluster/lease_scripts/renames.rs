@@ -4,7 +4,9 @@ use super::DNSMASQ;
 use super::watcher::Script;
 use crate::names6;
 use anyhow::Result;
-use std::net::UdpSocket;
+use std::io::{self, BufRead, BufReader, Write};
+use std::net::{TcpListener, TcpStream, UdpSocket};
+use std::thread;
 use tests::client::Client;
 use tests::client6::Client6;
 use tests::cluster::{Cluster, NETWORK, NETWORK6};
@@ -104,4 +106,32 @@ fn every_source_of_an_ipv6_name_is_reported() -> Result<()> {
     script.wait_for("calls", "del")?;
     assert_eq!(Vec::from_iter(script.read("calls").lines()), EXPECTED);
     Ok(())
+}
+
+/// Forwards requests with a misspelled event type, so that the member refuses it as 0.3.0 does.
+fn forward_as_unknown(client: TcpStream, member: &str) -> io::Result<()> {
+    let mut server = TcpStream::connect(member)?;
+    let (mut from, mut to) = (server.try_clone()?, client.try_clone()?);
+    thread::spawn(move || io::copy(&mut from, &mut to));
+    for line in BufReader::new(client).lines() {
+        server.write_all((line?.replace("_changed", "_unknown") + "\r\n").as_bytes())?;
+    }
+    Ok(())
+}
+
+#[test]
+fn a_member_that_does_not_know_changes_still_delivers_events() -> Result<()> {
+    let (cluster, script) = start()?;
+    let proxy = TcpListener::bind("127.0.0.1:0")?;
+    let script = script.via(&format!("http://{}", proxy.local_addr()?));
+    let member = cluster.members[0].admin_url().replace("http://", "");
+    thread::spawn(move || {
+        for client in proxy.incoming().flatten() {
+            let member = member.clone();
+            thread::spawn(move || forward_as_unknown(client, &member));
+        }
+    });
+    let _watcher = script.watch(DNSMASQ)?;
+    crate::names::named(&cluster.relay(1, 0)?, 1, "first", None)?;
+    script.wait_for("calls", "add first")
 }

@@ -32,6 +32,11 @@ impl Script {
         Ok(Script { folder, options: urls.collect() })
     }
 
+    /// Makes watchers use only this URL.
+    pub(super) fn via(self, url: &str) -> Script {
+        Script { options: format!("--admin {url} "), ..self }
+    }
+
     /// Starts a watcher, and waits until a cursor exists.
     pub(super) fn watch(&self, options: &str) -> Result<Watcher> {
         let line = format!("lease watch --exec ./script --cursor cursor {}{options}", self.options);

@@ -16,7 +16,7 @@ pub(super) fn calls(lease: &Lease<'_>) -> Vec<Call> {
         if hostname(lease, previous) == hostname(lease, lease.name()) {
             return Vec::new();
         }
-        let calls = [single(lease, "renew"), committed(lease)];
+        let calls = [renewed(lease), committed(lease)];
         return calls.map(|call| with_query(call, lease, RENEW)).into();
     }
     match lease.reason {
@@ -45,6 +45,19 @@ fn committed(lease: &Lease<'_>) -> Call {
     let mut call = describe(lease, format!("leases{version}_committed"), &format!("{used}_AT0"));
     call.set(&used, [("SIZE", text(1))]);
     call.set(&empty, [("SIZE", text(0))]);
+    call
+}
+
+fn renewed(lease: &Lease<'_>) -> Call {
+    let mut call = single(lease, "renew");
+    match lease.iaid {
+        Some(iaid) => call.set("PKT6_IA", [("IAID", text(iaid))]),
+        None => {
+            call.set("SUBNET4", [("ID", text(lease.details.subnet_id.unwrap_or(0)))]);
+            call.set("PKT4", [("CLIENT_ID", or_empty(lease.client_id.as_ref()))]);
+            call.set("PKT4", hardware(lease));
+        }
+    }
     call
 }
 
