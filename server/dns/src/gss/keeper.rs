@@ -91,11 +91,17 @@ struct Keeper<B> {
 impl<B: DnsBackend> Keeper<B> {
     async fn run(self) {
         let mut pause = limits::NEGOTIATION_PAUSE_MIN;
+        let mut account = self.plan.account.clone();
         loop {
             while !self.backend.with_view(|view| may_log_in(&self.plan.key, view.globals())) {
                 sleep(limits::CHECK_INTERVAL).await;
             }
-            let faults = self.renew(self.due()).await;
+            let faults = self.renew(&account, self.due()).await;
+            // From version 1.22 on, MIT Kerberos waits for a KDC that has accepted the connection,
+            // and never tries the next one. A wrong password is another fault, so it is not repeated.
+            if faults.iter().any(|fault| fault.cause == KerberosCause::KdcUnreachable) {
+                account.kdcs.rotate_left(1);
+            }
             self.report(&faults).await;
             pause = match faults.is_empty() {
                 true => limits::NEGOTIATION_PAUSE_MIN,
@@ -115,13 +121,13 @@ impl<B: DnsBackend> Keeper<B> {
     }
 
     /// Negotiates with these peers concurrently, after a single login.
-    async fn renew(&self, peers: Vec<Peer>) -> Vec<KerberosFault> {
+    async fn renew(&self, account: &KerberosAccount, peers: Vec<Peer>) -> Vec<KerberosFault> {
         if peers.is_empty() {
             return Vec::new();
         }
         let mut key = self.plan.key.clone();
         self.backend.decrypt(std::slice::from_mut(&mut key));
-        let tickets = match tickets(self.plan.account.clone(), key.secret, &peers).await {
+        let tickets = match tickets(account.clone(), key.secret, &peers).await {
             Ok(tickets) => tickets,
             Err(fault) => return vec![self.with_retry_time(fault)],
         };
