@@ -1,7 +1,7 @@
 //! The JSON shapes of client names in DNS.
 
 use ops_config::vpn_of_number;
-use replication_ledger::{ClientDnsNames, Globals, NameEntry, Octets};
+use replication_ledger::{ClientDnsNames, Freshness, Globals, NameEntry, Octets, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::net::{Ipv4Addr, Ipv6Addr};
 use utoipa::ToSchema;
@@ -38,7 +38,7 @@ macro_rules! shapes {
             pub next: Option<String>,
             /// The number of addresses whose DNS records this cluster manages.
             pub total: u64,
-            /// The number of addresses with pending DNS updates.
+            /// The number of addresses with pending DNS updates, not counting refreshes.
             pub waiting: u64,
         }
 
@@ -65,16 +65,28 @@ macro_rules! shapes {
             /// True if DNS updates are pending.
             pub waiting: bool,
             /// The result of the last DNS update attempt: `done`, `conflict`, `no_zone` or
-            /// `denied`; null if no update has been attempted yet.
+            /// `denied`; null if no update has been attempted yet. It is `stale` instead of `done` if
+            /// the zone's `refresh` is overdue, so that the DNS server may have deleted the records.
             pub result: Option<String>,
             /// When the next DNS update will be attempted, as a Unix timestamp. Null if no update
             /// is pending or if the update can be sent immediately.
             pub retry: Option<u64>,
+            /// When the records were last written, as a Unix timestamp; null if that is unknown.
+            #[serde(default)]
+            pub written: Option<u64>,
         }
 
         impl $name {
-            /// Converts an entry of the ledger.
-            pub fn from_entry(ip: $address, entry: &NameEntry, globals: &Globals) -> $name {
+            /// Converts an entry of the ledger. `now` is the time of the wall clock.
+            pub fn from_entry(
+                ip: $address,
+                entry: &NameEntry,
+                globals: &Globals,
+                now: Timestamp,
+            ) -> $name {
+                let is_stale = entry.freshness(globals, now) == Freshness::Stale;
+                let result =
+                    entry.result.map(|result| if is_stale { "stale" } else { result.as_str() });
                 let requested = entry.requested.as_ref().map(|names| &names.records);
                 let removing: Vec<String> = entry.to_remove().map(name_of).collect();
                 $name {
@@ -85,8 +97,9 @@ macro_rules! shapes {
                     reverse: requested.is_some_and(|requested| requested.reverse),
                     ttl: requested.map(|requested| requested.ttl_seconds),
                     removing,
-                    waiting: entry.due.is_some(),
-                    result: entry.result.map(|result| result.as_str().to_owned()),
+                    waiting: is_waiting(entry, globals, now),
+                    result: result.map(str::to_owned),
+                    written: entry.written.map(Timestamp::seconds),
                     retry: entry.due.map(|due| due.seconds()).filter(|due| *due > 0),
                 }
             }
@@ -96,6 +109,11 @@ macro_rules! shapes {
 
 shapes!(NamePage, Name, Ipv4Addr, Ipv4);
 shapes!(NamePage6, Name6, Ipv6Addr, Ipv6);
+
+/// True if an update is pending, or a refresh is overdue.
+pub fn is_waiting(entry: &NameEntry, globals: &Globals, now: Timestamp) -> bool {
+    entry.due.is_some() || entry.freshness(globals, now) == Freshness::Stale
+}
 
 fn name_of(names: &ClientDnsNames) -> String {
     text(&names.records.name)

@@ -69,6 +69,7 @@ pub use leases::dns_names::{
     ClientDnsNames, DnsNames, DnsResult, MAYBE_IN_DNS_LEN_MAX, NameCounts, NameEntry, NameTable,
     NamedAddress6, RequestedNames,
 };
+pub use leases::dns_refresh::Freshness;
 pub use leases::held_since::HeldSince;
 pub use leases::holding::Holding;
 pub use leases::hostnames::{

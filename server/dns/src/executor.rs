@@ -5,6 +5,7 @@ use crate::exchange::{Fence, NameServers};
 use crate::gss::Keepers;
 use crate::limits;
 use crate::metrics;
+use crate::refresh::Refresher;
 use crate::rivals::{Rivals, heirs, waiting_twins};
 use crate::work::{WorkResult, ZoneKey, key_of, work, zones};
 use replication_ledger::{
@@ -79,7 +80,11 @@ impl<R: DnsBackend> Executor<R> {
             WorkResult::Concluded(result @ (DnsResult::Done | DnsResult::Conflict), _) => {
                 let evicted = rivals.evicted.iter().map(|(address, _)| *address);
                 let twins = (result == DnsResult::Done).then(|| waiting_twins(&entry, view));
-                evicted.chain(heirs(&entry, view)).chain(twins.into_iter().flatten()).collect()
+                // Two addresses of a client that renew in turn could each leave the refresh to the
+                // other.
+                let newer = rivals.roamed_to.filter(|_| entry.due.is_none());
+                let others = evicted.chain(heirs(&entry, view)).chain(newer);
+                others.chain(twins.into_iter().flatten()).collect()
             }
             _ => Vec::new(),
         });
@@ -153,6 +158,7 @@ struct LeaderState {
     troubled: BTreeSet<VpnAddress>,
     settings: Option<(u64, Arc<DnsSettings>)>,
     scan_from: usize,
+    refresher: Refresher,
 }
 
 struct Away {
@@ -166,9 +172,9 @@ impl LeaderState {
     }
 
     /// Returns at most `room` entries to start now. Empty if there are no updates.
-    fn pick(
+    fn pick<'v>(
         &mut self,
-        view: &impl LedgerView,
+        view: &'v impl LedgerView,
         room: usize,
         decrypt: impl FnOnce(&mut [DnsKey]),
     ) -> Option<(Arc<DnsSettings>, Vec<Arc<NameEntry>>)> {
@@ -185,19 +191,24 @@ impl LeaderState {
         // Two updates of one name could overtake each other.
         let under_way = self.busy.iter().filter_map(|address| view.names().get(*address));
         let mut names: BTreeSet<_> = under_way.flat_map(|entry| names_of(entry)).collect();
+        let held_up = |zone: &&DnsZone| {
+            self.away.get(&key_of(zone)).is_some_and(|away| away.until > now)
+                || self.servers.sessions.holds_up(&settings, zone, now)
+        };
+        let mut reserve = |entry: &'v NameEntry| {
+            let must_wait = self.busy.contains(&entry.address)
+                || names_of(entry).any(|name| names.contains(&name))
+                || zones(entry, &settings).iter().any(held_up);
+            if !must_wait {
+                names.extend(names_of(entry));
+            }
+            !must_wait
+        };
         for entry in due.skip(self.scan_from).take(limits::SCAN_LEN_MAX) {
             checked += 1;
-            let held_up = |zone: &&DnsZone| {
-                self.away.get(&key_of(zone)).is_some_and(|away| away.until > now)
-                    || self.servers.sessions.holds_up(&settings, zone, now)
-            };
-            if self.busy.contains(&entry.address)
-                || names_of(entry).any(|name| names.contains(&name))
-                || zones(entry, &settings).iter().any(held_up)
-            {
+            if !reserve(entry) {
                 continue;
             }
-            names.extend(names_of(entry));
             picked.push(Arc::clone(entry));
             if picked.len() == room {
                 break;
@@ -207,6 +218,9 @@ impl LeaderState {
         // continues after them.
         let whole = checked == limits::SCAN_LEN_MAX && picked.is_empty();
         self.scan_from = if whole { self.scan_from + checked } else { 0 };
+        let spare = limits::REFRESH_IN_FLIGHT_MAX.saturating_sub(self.working.len());
+        let spare = spare.min(room).saturating_sub(picked.len());
+        picked.extend(self.refresher.pick(view, now, spare, reserve));
         Some((settings, picked))
     }
 

@@ -22,6 +22,7 @@ fn entry(address: u8, name: &[u8], serial: u64) -> NameEntry {
         due: Some(Timestamp(0)),
         tries: 0,
         result: None,
+        written: None,
     }
 }
 

@@ -7,6 +7,7 @@
 //! One member sends the updates: the leader, while it has a quorum. It finds the entries of the
 //! ledger that are due ([`replication_ledger::NameEntry`]), sends the updates of RFC 4703 section 5
 //! ([`procedure`]), and proposes the results. `server-rules` has chosen the names before.
+//! With spare capacity, it writes aging records again ([`refresh`]).
 //!
 //! A member may fail during an update. So each update is one message with the client's DHCID as its
 //! prerequisite: repeating it changes nothing, and the names of others are never changed. The
@@ -29,6 +30,7 @@ mod gss;
 pub mod limits;
 mod metrics;
 mod procedure;
+mod refresh;
 mod rivals;
 mod silent_servers;
 mod tcp;

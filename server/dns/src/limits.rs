@@ -8,6 +8,12 @@ pub const IN_FLIGHT_MAX: usize = 16;
 /// The most due entries that are read under one lock of the ledger.
 pub const SCAN_LEN_MAX: usize = 512;
 
+/// A refresh starts only while fewer updates are in progress, so that it hardly delays new names.
+pub const REFRESH_IN_FLIGHT_MAX: usize = 4;
+
+/// The permitted refreshes per second, unless more are needed to reach all names in half an interval.
+pub const REFRESH_RATE_MIN: u32 = 20;
+
 /// The most leases and hosts that are compared if several want one name.
 pub const RIVALS_LEN_MAX: usize = 64;
 

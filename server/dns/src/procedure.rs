@@ -172,6 +172,10 @@ impl UpdateRequest<'_> {
                 update.requires(name, Prerequisite::Has(owned()));
                 update.changes(name, ZoneChange::RemoveAll(a().0));
                 update.changes(name, ZoneChange::Add(ttl, a()));
+                // Each record has its own age. Without this one, the name would become a conflict.
+                if zone.refresh_interval_seconds().is_some() {
+                    update.changes(name, ZoneChange::Add(ttl, owned()));
+                }
             }
             UpdateRequest::RemoveAddress => {
                 update.requires(name, Prerequisite::Has(owned()));

@@ -147,6 +147,21 @@ fn txt_ownership_writes_only_types_that_samba_implements() {
 }
 
 #[test]
+fn the_owner_record_is_written_again_only_in_a_zone_that_is_refreshed() {
+    let ClientDnsNames { client, records, .. } = &names();
+    let address = IpAddr::from([192, 0, 2, 7]);
+    let subject =
+        Subject { records, address, client, displaced: &[], companion: None, has_twin: false };
+    for (refresh_seconds, expected) in [(None, "A A"), (Some(3600), "A A DHCID")] {
+        let zone = DnsZone::new(VpnNumber::GLOBAL, b"\x01z\0".as_slice().into());
+        let update = UpdateRequest::Renew.update(&DnsZone { refresh_seconds, ..zone }, subject);
+        let message = update.message(1).unwrap().into_message();
+        let types = message.authority().unwrap().map(|change| change.unwrap().rtype().to_string());
+        assert_eq!(Vec::from_iter(types).join(" "), expected);
+    }
+}
+
+#[test]
 fn a_forged_mark_cannot_cause_a_takeover_in_a_kerberos_zone() {
     let ClientDnsNames { client, records, .. } = &names();
     let address = IpAddr::from([192, 0, 2, 7]);

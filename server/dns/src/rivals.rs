@@ -15,8 +15,10 @@ use std::sync::Arc;
 /// The place of an entry among those that request its name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Rivals {
-    /// The client has the name at another address, which it has used since.
-    pub(crate) has_roamed: bool,
+    /// Another address at which the client has the name, and which it has used since.
+    pub(crate) roamed_to: Option<LeaseKey>,
+    /// This is a refresh, and another client has registered the name since the entry did.
+    pub(crate) has_later_owner: bool,
     /// The other address of an IA_NA that has a global and a unique local one.
     pub(crate) companion: Option<IpAddr>,
     /// The members reach one of them by this name, and the operator has not given it to the client.
@@ -42,11 +44,11 @@ impl Rivals {
             of_same_client(entry, own, view).partition(|other| is_pair(entry, other, view));
         let companion = companions.into_iter().max_by_key(|other| last_transaction(other, view));
         let companion = companion.and_then(|it| Some(it.requested.as_ref()?.ip(it.address)));
-        let has_roamed = others
-            .into_iter()
-            .any(|other| last_transaction(other, view) > last_transaction(entry, view));
+        let roamed_to = (others.into_iter().max_by_key(|other| last_transaction(other, view)))
+            .filter(|other| last_transaction(other, view) > last_transaction(entry, view))
+            .map(|other| other.address);
         let is_of_member = !own_rank.0 && peers.iter().any(|it| has_host(it, &own.records.name));
-        let mut rivals = Rivals { has_roamed, companion, is_of_member, ..Rivals::default() };
+        let mut rivals = Rivals { roamed_to, companion, is_of_member, ..Rivals::default() };
         for other in requesting(entry, own, false, view) {
             let Some(names) = other.requested.as_ref().filter(|_| other.address != entry.address)
             else {
@@ -58,6 +60,9 @@ impl Rivals {
             if is_twin && own.ipv6.is_none() {
                 rivals.ipv6_owners.extend(owners(names));
             } else if names.client != own.client && !is_one_machine(own, names) {
+                rivals.has_later_owner |= entry.due.is_none()
+                    && other.result == Some(DnsResult::Done)
+                    && other.serial > entry.serial;
                 rivals.displaced.extend(is_of_other_family.then(|| names.ip(other.address)));
                 if own_rank.0 && other.result.is_some() && rank(other, view) < own_rank {
                     rivals.evicted.push((other.address, names.clone()));
@@ -222,6 +227,7 @@ mod tests {
             due,
             tries: 0,
             result: None,
+            written: None,
         };
         table.set_names(key, Some(entry.clone()));
         entry
@@ -239,7 +245,31 @@ mod tests {
             put(&mut table, 2, second, link);
             let rivals = Rivals::of(&first, &[], &table);
             assert_eq!(rivals.companion, is_shared.then(|| second.parse::<IpAddr>().unwrap()));
-            assert_eq!(rivals.has_roamed, !is_shared);
+            assert_eq!(rivals.roamed_to.is_some(), !is_shared);
         }
+    }
+
+    #[test]
+    fn only_a_refresh_yields_to_a_later_owner() {
+        let mut table = ReferenceTable::default();
+        let mut entries = [1, 2].map(|number| {
+            let mut entry = put(&mut table, number, &format!("2001:db8::{number}"), "2001:db8::");
+            let names = entry.requested.as_mut().unwrap();
+            names.client = ClientKey::from_identifier(&[number]);
+            names.ipv6.as_mut().unwrap().duid = vec![number].into();
+            entry.maybe_in_dns = vec![names.clone()];
+            entry = NameEntry {
+                serial: number.into(),
+                due: None,
+                result: Some(DnsResult::Done),
+                ..entry
+            };
+            table.set_names(entry.address, Some(entry.clone()));
+            entry
+        });
+        let yields = |entry: &NameEntry| Rivals::of(entry, &[], &table).has_later_owner;
+        assert_eq!(entries.each_ref().map(yields), [true, false]);
+        entries[0].due = Some(Default::default());
+        assert!(!yields(&entries[0]));
     }
 }

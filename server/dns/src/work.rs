@@ -147,8 +147,10 @@ impl<F: Fence> Doing<'_, F> {
         if rivals.is_of_member {
             return Err(Trouble::Taken);
         }
-        if requested.records.forward && !rivals.has_roamed {
+        if requested.records.forward && rivals.roamed_to.is_none() {
             match self.settings.forward_zone(self.vpn, &requested.records.name) {
+                // Otherwise the name would change hands at every refresh.
+                Some(zone) if zone.take_over == TakeOver::All && rivals.has_later_owner => {}
                 Some(zone) => self.claim(zone, names, &owners[1..], rivals).await?,
                 None => complete = false,
             }

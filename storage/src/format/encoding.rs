@@ -233,7 +233,11 @@ pub fn decode_merge(bytes: &[u8]) -> Result<Merge, StorageError> {
 
 /// Encodes the DNS names of one address.
 pub fn encode_names(version: Version, entry: &NameEntry) -> Vec<u8> {
-    encode_in(version, entry)
+    let mut bytes = encode_in(version, entry);
+    if version >= NameEntry::REFRESH_SINCE {
+        append_plain(&entry.written, &mut bytes);
+    }
+    bytes
 }
 
 /// Decodes the DNS names of one address.
@@ -241,7 +245,15 @@ pub fn encode_names(version: Version, entry: &NameEntry) -> Vec<u8> {
 /// # Errors
 /// See [`decode`].
 pub fn decode_names(bytes: &[u8]) -> Result<NameEntry, StorageError> {
-    decode(bytes, "the DNS names for an address")
+    let what = "the DNS names for an address";
+    let (version, record) = split_version(bytes, what)?;
+    read_whole(version, record, what, |reader| {
+        let mut entry: NameEntry = reader.plain()?;
+        if version >= NameEntry::REFRESH_SINCE {
+            entry.written = reader.plain()?;
+        }
+        Ok(entry)
+    })
 }
 
 /// Encodes a host of a ledger in which `version` is in force.

@@ -273,6 +273,9 @@ fn samples(version: Version) -> Vec<(&'static str, Vec<u8>)> {
         samples.extend(samples_with_ports(version));
         samples.extend(samples_with_hostnames(version));
         samples.extend(samples_with_radius(version));
+        let names = ledger::NameEntry { written: Some(ledger::Timestamp(7_000)), ..name_entry() };
+        let encode = |names: &_| encode_names(version, names);
+        samples.push(("refreshed-names", sample(names, encode, decode_names)));
         let encode = |settings: &_| encode_settings(version, settings);
         samples
             .push(("key-settings", sample(settings_tests::with_values(), encode, decode_settings)));

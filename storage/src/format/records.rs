@@ -205,6 +205,7 @@ fields! {
         since 6: 1 vpn, 2 name, 3 servers, 4 key;
         since 7: 5 take_over, 6 is_classless;
         since 8: 7 server_hosts, 8 ownership;
+        since 9: 9 refresh_seconds;
     }
     DnsKey { since 6: 1 name, 2 algorithm, 3 secret; since 8: 4 account; }
     KerberosAccount { since 8: 1 principal, 2 kdcs, 3 ticket_seconds; }

@@ -20,6 +20,7 @@ const DNS_PORT: u16 = 53;
 const REVERSE_ROOT: &[u8] = b"\x07in-addr\x04arpa\0";
 /// The default time after which a name that belongs to another client is tried again, in seconds.
 const CONFLICT_RETRY_SECONDS: u32 = 3600;
+const REFRESH_SECONDS_MIN: u32 = 10;
 
 /// Reads the section. `vpns` has the VPNs that the file has named so far.
 pub(super) fn read<'a>(mut section: Section<'a>, vpns: &Vpns<'a>) -> DnsSettings {
@@ -216,6 +217,7 @@ fn read_zone<'a>(
     });
     let ownership = section.take("ownership").and_then(|item| item.parse(ownership));
     let take_over = section.take("take_over").and_then(|item| item.parse(take_over));
+    let refresh_seconds = section.take("refresh").and_then(|item| item.parse(refresh));
     let prefix = section.take("prefix").map(|item| {
         item.parse(|text| match value::prefix(text)? {
             prefix if prefix.len >= 24 => Ok(prefix),
@@ -239,9 +241,22 @@ fn read_zone<'a>(
         key,
         take_over: take_over.unwrap_or_default(),
         ownership: ownership.unwrap_or_default(),
+        refresh_seconds,
         ..DnsZone::new(vpn, name?)
     };
     Some((zone, prefix))
+}
+
+/// Returns the interval in seconds, or 0 for none.
+fn refresh(text: &str) -> Result<u32, String> {
+    match (text, value::duration(text)) {
+        ("off", _) => Ok(0),
+        (_, Ok(seconds)) if seconds >= REFRESH_SECONDS_MIN => Ok(seconds),
+        _ => Err(format!(
+            "`{text}` is not a valid value; use \"off\", or a duration of at least \
+             {REFRESH_SECONDS_MIN} seconds, such as \"1d\""
+        )),
+    }
 }
 
 fn ownership(text: &str) -> Result<NameOwnership, String> {

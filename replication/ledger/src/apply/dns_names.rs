@@ -4,7 +4,9 @@ use super::Applying;
 use super::dual_stack::Machine;
 use crate::leases::dns_names::{due_again, with_request, with_result};
 use crate::view::LedgerTable;
-use crate::{ClientDnsNames, DnsResult, LeaseKey, NamedAddress6, Outcome, RequestedNames};
+use crate::{
+    ClientDnsNames, DnsResult, LeaseKey, NameEntry, NamedAddress6, Outcome, RequestedNames,
+};
 
 impl<T: LedgerTable> Applying<'_, T> {
     /// Stores the names that a promise to this client requests.
@@ -88,10 +90,17 @@ impl<T: LedgerTable> Applying<'_, T> {
         again_seconds: u32,
     ) -> Outcome {
         let known = self.table.names().get(address);
-        let known = known.filter(|known| known.serial == serial && known.due.is_some());
+        let globals = self.table.globals();
+        // A refresh is an update that no entry of the log has made due.
+        let has_refreshes = globals.version >= NameEntry::REFRESH_SINCE;
+        let known =
+            known.filter(|known| known.serial == serial && (known.due.is_some() || has_refreshes));
         let Some(known) = known else { return Outcome::Done { count: 0 } };
         let again = self.now.plus_seconds(again_seconds);
-        let entry = with_result(known, result, again, self.index);
+        let mut entry = with_result(known, result, again, self.index);
+        if let Some(entry) = entry.as_mut().filter(|entry| has_refreshes && entry.due.is_none()) {
+            entry.written = Some(globals.log_time.wall);
+        }
         self.table.set_names(address, entry);
         Outcome::Done { count: 1 }
     }

@@ -179,6 +179,10 @@ pub struct NameEntry {
     pub tries: u32,
     /// The newest result.
     pub result: Option<DnsResult>,
+    /// When an update last succeeded, by the wall clock. `None` if none has since
+    /// [`NameEntry::REFRESH_SINCE`]. It is stored after the other fields.
+    #[serde(skip)]
+    pub written: Option<Timestamp>,
 }
 
 /// The update is due at once.
@@ -251,6 +255,7 @@ pub(crate) fn with_request(
         due: None,
         tries: 0,
         result: None,
+        written: None,
     });
     entry.requested = requested;
     entry.begin(index);

@@ -9,6 +9,7 @@ pub(crate) mod details6;
 pub(crate) mod device;
 pub(crate) mod device6;
 pub(crate) mod dns_names;
+pub(crate) mod dns_refresh;
 pub(crate) mod held_since;
 pub(crate) mod holding;
 pub(crate) mod hostnames;

@@ -120,6 +120,9 @@ pub struct DnsZone {
     pub server_hosts: BTreeMap<SocketAddr, String>,
     /// The record that identifies the owner of a name.
     pub ownership: NameOwnership,
+    /// The interval at which unchanged records are written again; 0 for never. `None` for the default
+    /// of [`DnsZone::refresh_interval_seconds`].
+    pub refresh_seconds: Option<u32>,
 }
 
 /// The type of the record that identifies the client that owns a name.
@@ -145,6 +148,7 @@ impl DnsZone {
             is_classless: false,
             server_hosts: BTreeMap::new(),
             ownership: NameOwnership::Dhcid,
+            refresh_seconds: None,
         }
     }
 

@@ -114,7 +114,7 @@ fn records() -> DnsNames {
     DnsNames { name: vec![1, b'a', 0].into(), ttl_seconds: 600, forward: true, reverse: false }
 }
 
-/// DNS names with a value in every field.
+/// DNS names with a value in every field that all versions store.
 pub(crate) fn name_entry() -> NameEntry {
     let client = ClientKey::from_identifier(&[7]);
     let names = ClientDnsNames { client, records: records(), ipv6: None };
@@ -126,6 +126,7 @@ pub(crate) fn name_entry() -> NameEntry {
         due: Some(Timestamp(1_700_000_000_000)),
         tries: 2,
         result: Some(DnsResult::Denied),
+        written: None,
     }
 }
 

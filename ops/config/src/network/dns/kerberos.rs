@@ -104,6 +104,20 @@ mod tests {
     }
 
     #[test]
+    fn zones_with_kerberos_are_refreshed_daily_by_default() {
+        let interval = |text: &str| {
+            let dns = network("n.toml", text).ok()?.dns?;
+            Some(dns.forward[0].refresh_interval_seconds())
+        };
+        let unsigned = "[[dns.zone]]\nname = 'z'\nservers = ['::1']";
+        assert_eq!(interval(&file()), Some(Some(86_400)));
+        assert_eq!(interval(&(file() + "\nrefresh = 'off'")), Some(None));
+        assert_eq!(interval(&(file() + "\nrefresh = '0s'")), None);
+        assert_eq!(interval(unsigned), Some(None));
+        assert_eq!(interval(&format!("{unsigned}\nrefresh = '1h'")), Some(Some(3600)));
+    }
+
+    #[test]
     fn the_password_is_masked_and_restored_only_as_a_password() {
         let shown = without_secrets(&file());
         assert!(!shown.contains("hunter2"));

@@ -16,6 +16,7 @@ import { isActive } from "./model.js";
 /** @type {Record<string, [Tone, string] | undefined>} */
 const DNS_RESULTS = {
   done: ["good", "Registered"],
+  stale: ["warning", "Refresh overdue"],
   conflict: ["warning", "Name conflict"],
   no_zone: ["warning", "No matching zone"],
   denied: ["warning", "Denied"],

@@ -15,10 +15,13 @@ use axum::extract::State;
 use axum::{Extension, Json};
 use ops_api::dns::{
     DNS_PATH, DNS_SYNC_PATH, DNS6_PATH, DNS6_SYNC_PATH, Name, Name6, NamePage, NamePage6, NameSync,
+    is_waiting,
 };
 use ops_api::tokens::Permission::{Operate, Read};
 use ops_config::vpn_address;
-use replication_ledger::{Command, Globals, LedgerView, NameEntry, Prefix6, VpnAddress, VpnNumber};
+use replication_ledger::{
+    Command, Globals, LedgerView, NameEntry, Prefix6, Timestamp, VpnAddress, VpnNumber,
+};
 use serde::Deserialize;
 use std::net::IpAddr;
 use utoipa::IntoParams;
@@ -135,7 +138,8 @@ async fn list(
     State(api): State<Api>,
     Query(query): Query<NameQuery>,
 ) -> Result<Json<NamePage>, ApiError> {
-    let shown: Shown<_> = |entry, globals| Some(Name::from_entry(entry.address.ip, entry, globals));
+    let shown: Shown<_> =
+        |entry, globals, now| Some(Name::from_entry(entry.address.ip, entry, globals, now));
     let Page { items, next, total, waiting } = read(&api, query, (false, shown)).await?;
     Ok(Json(NamePage { items, next, total, waiting }))
 }
@@ -145,13 +149,13 @@ async fn list6(
     Query(query): Query<NameQuery>,
 ) -> Result<Json<NamePage6>, ApiError> {
     let shown: Shown<_> =
-        |entry, globals| Some(Name6::from_entry(entry.ipv6()?.address, entry, globals));
+        |entry, globals, now| Some(Name6::from_entry(entry.ipv6()?.address, entry, globals, now));
     let Page { items, next, total, waiting } = read(&api, query, (true, shown)).await?;
     Ok(Json(NamePage6 { items, next, total, waiting }))
 }
 
 /// Converts an entry of one family.
-type Shown<T> = fn(&NameEntry, &Globals) -> Option<T>;
+type Shown<T> = fn(&NameEntry, &Globals, Timestamp) -> Option<T>;
 
 struct Page<T> {
     items: Vec<T>,
@@ -201,12 +205,15 @@ fn page<T>(
         let counts = view.names().counts(is_ipv6);
         (counts.all as u64, counts.waiting as u64)
     });
-    let admits = |entry: &NameEntry| !only_waiting || entry.due.is_some();
+    // Unlike the log's time, it advances on a member without a quorum.
+    let now = backend.member.wall_time();
+    let admits =
+        |entry: &NameEntry, globals: &Globals| !only_waiting || is_waiting(entry, globals, now);
     if let Some((vpn, ip)) = address {
         let name = backend.read(|view| {
-            let entry =
-                entry_of(view, vpn, ip).filter(|it| ip.is_ipv6() == is_ipv6 && admits(it))?;
-            shown(entry, view.globals())
+            let entry = entry_of(view, vpn, ip)
+                .filter(|entry| ip.is_ipv6() == is_ipv6 && admits(entry, view.globals()))?;
+            shown(entry, view.globals(), now)
         });
         return Page { items: Vec::from_iter(name), next: None, total, waiting };
     }
@@ -220,8 +227,10 @@ fn page<T>(
             for (position, entry) in
                 view.names().of_family(is_ipv6, from).take(SCAN_LEN).enumerate()
             {
-                if admits(entry) {
-                    names.extend(shown(entry, view.globals()).map(|name| (entry.address, name)));
+                if admits(entry, view.globals()) {
+                    names.extend(
+                        shown(entry, view.globals(), now).map(|name| (entry.address, name)),
+                    );
                 }
                 last = (position + 1 == SCAN_LEN).then_some(entry.address);
             }

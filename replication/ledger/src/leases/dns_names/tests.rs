@@ -384,6 +384,7 @@ fn entries_come_when_they_are_due_and_oldest_first() {
         due: due.map(Timestamp),
         tries: 0,
         result: None,
+        written: None,
     };
     let mut table = NameTable::default();
     for (address, due, serial) in

@@ -44,6 +44,7 @@ impl Ledger {
             due: None,
             tries: 0,
             result: None,
+            written: None,
         });
         entry.requested = names;
         begin_update(entry, serial);
