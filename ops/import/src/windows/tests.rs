@@ -49,6 +49,8 @@ fn an_office_moves_in() {
             "!10.0.30.0/24",
             "!does not recognize",
             "algorithm = \"gss-tsig\"",
+            "take_over = \"unowned\"",
+            "manually created names",
         ],
     );
 }

@@ -8,7 +8,11 @@ use crate::report::Weight::{self, Changed, Missing};
 pub(super) const DNS: &str = "DNS updates are not imported. Domain-joined computers register their \
     own names. For other clients, add a [[dns.zone]] for each zone; for secure updates, give it a \
     [[dns.key]] with `algorithm = \"gss-tsig\"` and the account that Windows DHCP used. Set the \
-    domain as `name_suffix`. See docs/operate/dns.md.";
+    domain as `name_suffix`. Records in such zones are refreshed daily, so scavenging can stay \
+    enabled. Names that Windows DHCP registered are reported as conflicts: to take them over, set \
+    `take_over = \"unowned\"` in the forward zone until every client has renewed. Meanwhile, clients \
+    can also take over manually created names that the account may change. See \
+    docs/operate/active-directory.md.";
 const IPV6: &str = "DHCPv6 settings are not imported from Windows. Add a [[subnet6]] for each \
     scope, or for each link whose clients request only options.";
 const DELAY: &str = "Leasehold does not delay offers. If the delay favored the other server of a \
