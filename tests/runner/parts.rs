@@ -358,9 +358,18 @@ pub(crate) const PARTS: &[Part] = &[
     },
     Part {
         name: "kerberos",
-        about: "GSS-TSIG with Samba and BIND: failover, ticket expiry and each reported fault",
+        about: "GSS-TSIG with Samba and BIND: failover, ticket expiry, scavenging and each fault",
         steps: &[Rust(Labelled("test-long/kerberos"), "")],
         packages: &["kerberos", "samba"],
+        profile: "dev",
+        ..LONG_AS_ROOT
+    },
+    Part {
+        name: "hung-kdc",
+        about: "failover to the second KDC with MIT Kerberos 1.22",
+        steps: &[Rust(Labelled("test-long/hung-kdc"), "")],
+        packages: &["kerberos"],
+        requires: Some(("command -v micromamba", "micromamba is needed to install Kerberos 1.22")),
         profile: "dev",
         ..LONG_AS_ROOT
     },

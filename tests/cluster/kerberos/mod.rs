@@ -1,6 +1,9 @@
 //! GSS-TSIG with BIND and MIT Kerberos, and with a Samba domain controller.
 
+mod hung_kdc;
+mod migration;
 mod realm;
+mod scavenging;
 
 use std::net::TcpListener;
 use std::process::Command;
@@ -94,6 +97,15 @@ fn wait_for_status(cluster: &Cluster, expected: Option<&str>) -> Result<()> {
             ensure!(is_shown == expected.is_some(), "expected {expected:?}: {status}");
             Ok(())
         })
+    })
+}
+
+/// Waits until `dns list` shows this result for this many addresses.
+fn wait_for_results(cluster: &Cluster, result: &str, count: usize) -> Result<()> {
+    wait::success(|| {
+        let names = cluster.members[cluster.leader()?].succeed(&["dns", "list"])?;
+        ensure!(names.matches(result).count() == count, "{names}{}", cluster.last_words());
+        Ok(())
     })
 }
 

@@ -45,8 +45,7 @@ impl Realm {
         fs::create_dir(FOLDER)?;
         ensure!(self.step("create")?.status()?.success(), "run tests/install-packages.sh kerberos");
         self.restart(None)?;
-        ensure!(self.step("zones")?.status()?.success(), "cannot create the reverse zones");
-        Ok(())
+        self.perform("zones")
     }
 
     /// Restarts the servers, which lose their negotiated keys. `skew` is an offset such as `+20m`.
@@ -80,6 +79,22 @@ impl Realm {
     pub(super) fn failed_logins(&self) -> usize {
         let mark = if self.is_samba() { "[NT_STATUS_WRONG_PASSWORD]" } else { "PREAUTH_FAILED:" };
         log().matches(mark).count()
+    }
+
+    /// Runs a step of `realm.sh`.
+    pub(super) fn perform(&self, step: &str) -> Result<()> {
+        ensure!(self.step(step)?.status()?.success(), "the step `{step}` has failed");
+        Ok(())
+    }
+
+    /// Makes Samba's dynamic records older, and scavenges. Returns the highest age before, in days.
+    pub(super) fn age_records(&self, days: u32) -> Result<u32> {
+        let output = Command::new("/usr/bin/python3")
+            .args(["-c", include_str!("age_records.py"), "etc/smb.conf", &days.to_string()])
+            .current_dir(FOLDER)
+            .output()?;
+        ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        Ok(String::from_utf8(output.stdout)?.trim().parse()?)
     }
 
     fn step(&self, step: &str) -> Result<Command> {

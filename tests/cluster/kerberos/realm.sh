@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # realm.sh: the realm AD.TEST with the account `dhcp`, and DNS zones that require GSS-TSIG.
 #
-# Usage: realm.sh bind|samba create|kdc|dns|zones
+# Usage: realm.sh bind|samba create|kdc|dns|zones|aging|register
 # realm.rs runs it in an empty directory and in private namespaces, with PASSWORD set.
 set -euo pipefail
 PATH=$PATH:/usr/sbin
@@ -50,6 +50,18 @@ create_samba() {
   samba-tool user create dhcp "$PASSWORD" -s etc/smb.conf
 }
 
+samba_dns() {
+  samba-tool dns "$1" 127.0.0.1 "${@:2}" -s etc/smb.conf --use-kerberos=off -U "Administrator%$PASSWORD"
+}
+
+# Adds pc1 as Windows DHCP does without name protection: with its account, and without an owner record.
+register() {
+  export KRB5CCNAME=$PWD/tickets
+  kinit dhcp <<<"$PASSWORD"
+  # nsupdate cannot verify Samba's replies, so the caller checks the result.
+  printf '%s\n' 'server 127.0.0.1' 'zone ad.test' 'update add pc1.ad.test 60 A 10.16.0.99' send | nsupdate -g || true
+}
+
 case "$1 $2" in
   'bind create') configure_kerberos; create_bind ;;
   'bind kdc') exec krb5kdc -n ;;
@@ -58,9 +70,15 @@ case "$1 $2" in
   'samba dns') exec samba -F --no-process-group --debug-stdout -d '1 auth_audit:2' -M single -s etc/smb.conf ;;
   'samba zones')
     for zone in "${REVERSE_ZONES[@]}"; do
-      samba-tool dns zonecreate 127.0.0.1 "$zone" -s etc/smb.conf --use-kerberos=off -U "Administrator%$PASSWORD"
+      samba_dns zonecreate "$zone"
     done
     ;;
+  'samba aging')
+    for zone in ad.test "${REVERSE_ZONES[@]}"; do
+      samba_dns zoneoptions "$zone" --aging=1 --norefreshinterval=168 --refreshinterval=168
+    done
+    ;;
+  *' register') register ;;
   # Samba's KDC is in the same process as its DNS server, and BIND's zones are in its files.
   'samba kdc' | 'bind zones') ;;
   *) exit 2 ;;
