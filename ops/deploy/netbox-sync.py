@@ -2,7 +2,7 @@
 """Synchronizes labeled Leasehold subnets and hosts with tagged NetBox objects.
 
 API tokens are read from the environment variables NETBOX_TOKEN and LEASEHOLD_TOKEN.
-docs/reference/netbox.md describes what is copied.
+docs/operate/netbox.md describes what is copied.
 """
 
 import argparse

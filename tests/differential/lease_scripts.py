@@ -2,7 +2,7 @@
 """Runs one recording script under dnsmasq, under Kea's run_script hook and under `leasehold lease watch --exec`.
 
 The same clients get leases and release them, and some renew with another name in between. The script must see the same
-arguments. Each variable must have the same value, unless docs/reference/lease-scripts.md lists it as missing.
+arguments. Each variable must have the same value, unless docs/operate/lease-scripts.md lists it as missing.
 Exit status: 0 it does, or the test was skipped.
 """
 
@@ -31,7 +31,7 @@ Calls = dict[str, dict[str, str]]
 SCRIPT = """#!/bin/sh
 { echo "$# $*"; env | grep -E '^(DNSMASQ|QUERY.|PKT.|SUBNET.|(DELETED_)?LEASES?[46])_'; } >"$0.$$" && mv "$0.$$" "$0.$$.call"
 """
-PAGE = (Path(__file__).resolve().parents[2] / "docs/reference/lease-scripts.md").read_text()
+PAGE = (Path(__file__).resolve().parents[2] / "docs/operate/lease-scripts.md").read_text()
 MISSING = re.findall(r"`([A-Z0-9_*]+)`", "".join(re.findall("^Not set:.*", PAGE, re.MULTILINE)))
 TIMES = ("_CLTT", "_EXPIRES", "_REMAINING")
 HOSTILE_NAME = "$(id) `x`;/y"
