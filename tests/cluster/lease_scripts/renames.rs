@@ -3,7 +3,7 @@
 use super::DNSMASQ;
 use super::watcher::Script;
 use crate::names6;
-use anyhow::Result;
+use anyhow::{Context, Result};
 use std::io::{self, BufRead, BufReader, Write};
 use std::net::{TcpListener, TcpStream, UdpSocket};
 use std::thread;
@@ -105,6 +105,33 @@ fn every_source_of_an_ipv6_name_is_reported() -> Result<()> {
     relay.exchange(&client.release(&reply), wait::TIMEOUT)?;
     script.wait_for("calls", "del")?;
     assert_eq!(Vec::from_iter(script.read("calls").lines()), EXPECTED);
+    Ok(())
+}
+
+#[test]
+fn a_new_line_ends_the_lease_and_begins_another_in_both_families() -> Result<()> {
+    let (cluster, script) = start()?;
+    std::fs::write(script.folder.join("script"), "#!/bin/sh\ncat >>calls\n")?;
+    let _watcher = script.watch("")?;
+    let mut client = Client::new(1);
+    let relay = cluster.relay(1, 0)?;
+    let address = client.obtain(&relay)?.yiaddr;
+    client.relay_agent.as_mut().context("option 82")?[2..6].copy_from_slice(b"new4");
+    relay.exchange(&client.request_reboot(address), wait::TIMEOUT)?;
+
+    let mut client = Client6::new(1).only(IA_NA);
+    let relay = cluster.relay6(0)?;
+    let reply = client.obtain(&relay)?;
+    client.relay_options[0].1 = b"new6".to_vec();
+    relay.exchange(&client.renew(&reply), wait::TIMEOUT)?;
+
+    script.wait_for("calls", "new6")?;
+    let calls = script.calls();
+    assert_eq!(calls.len(), 6, "{calls:#?}");
+    for (events, line) in calls.chunks(3).zip(["new4", "new6"]) {
+        assert!(events[1].contains(r#""reason":"moved""#) && !events[1].contains(line));
+        assert!(events[2].contains("_began") && events[2].contains(line));
+    }
     Ok(())
 }
 

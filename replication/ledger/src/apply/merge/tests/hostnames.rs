@@ -152,7 +152,7 @@ fn a_deferred_change_that_is_undone_is_never_reported() {
 fn every_end_is_preceded_by_a_deferred_change() {
     type End = fn(&mut Cluster);
     let ends: [(End, &[&str]); 5] = [
-        (|cluster| drop(cluster.commit(A, Command::Reset { address: ip(2) })), &["Reset x"]),
+        (|cluster| _ = cluster.commit(A, Command::Reset { address: ip(2) }), &["Reset x"]),
         (
             |cluster| {
                 cluster.now += 4000;
