@@ -129,21 +129,25 @@ impl<'q, V: LedgerView> Quota<'q, '_, V> {
     }
 
     /// True if a key value has `max` leases, beside `address` and those among the client's `own`
-    /// records. Leases that this server is still committing count too.
+    /// records. Leases that this server is still committing count too, and so do the pool leases
+    /// that `earlier` IAs of the same message get.
     pub(crate) fn is_key_full<'b>(
         &self,
         (number, max): (ClassNumber, u32),
         address: VpnAddress,
+        earlier: &[VpnAddress],
         own: impl Iterator<Item = &'b Binding>,
         offers: &Offers,
     ) -> bool {
         let DecisionContext { view, now, .. } = *self.context;
         let is_counted =
             |lease: &Binding| lease.state == BindingState::Active && lease.classes.contains(number);
-        let pending = (offers.uncommitted_of_key(number, now))
-            .filter(|other| *other != address && !view.binding(*other).is_some_and(is_counted));
-        let pending = pending.take(max as usize).count() as u32;
-        self.is_class_full(number, max - pending, own)
+        let committing = offers.uncommitted_of_key(number, now);
+        let committing = committing.filter(|other| *other != address && !earlier.contains(other));
+        let pending = committing.chain(earlier.iter().copied());
+        let pending = pending.filter(|other| !view.binding(*other).is_some_and(is_counted));
+        let uncommitted = pending.take(max as usize).count();
+        Quota { uncommitted, ..*self }.is_class_full(number, max, own)
     }
 
     /// Returns the number of free leases that other clients of a line are offered or about to get.

@@ -2,10 +2,11 @@
 
 use super::site::{Client, Kind, Policy, Site, client, for_each_kind_in};
 use crate::fixture::{Ask, OUR_ID, Seen, at, ip};
-use crate::v6::fixture::lease;
+use crate::v6::fixture::{Ask as Ask6, lease};
 use crate::{DropReason, NetworkIndex, host_of_lease};
 use replication_ledger::*;
 use server_wire::MessageType::{self, Ack};
+use server_wire::v6;
 
 /// Returns the key "modem", which is the first octet of the remote ID.
 fn modem() -> KeyDefinition {
@@ -18,7 +19,7 @@ fn key(value: &str) -> ReservationKey {
     ReservationKey::Named(Box::new(NamedKey::defined("modem", value.as_bytes().into())))
 }
 
-fn condition(field: Field, test: Test) -> Condition {
+pub(super) fn condition(field: Field, test: Test) -> Condition {
     let question = Question::Value(Part::whole(field), test);
     Condition { steps: vec![Step { question, yes: HOLDS, no: FAILS }] }
 }
@@ -32,7 +33,7 @@ fn limited(max: u32) -> Class {
     Class { key_limit, family: ClassFamily::All, ..Class::new("cpe", outside) }
 }
 
-fn configure(site: &mut Site, change: impl FnOnce(&mut Settings)) -> Outcome {
+pub(super) fn configure(site: &mut Site, change: impl FnOnce(&mut Settings)) -> Outcome {
     let cluster = &mut site.fixture.cluster;
     let mut settings = Box::new(cluster.table.globals().settings.clone());
     change(&mut settings);
@@ -42,7 +43,7 @@ fn configure(site: &mut Site, change: impl FnOnce(&mut Settings)) -> Outcome {
     outcome
 }
 
-fn put(site: &mut Site, name: &str, host: Option<Host>) -> Outcome {
+pub(super) fn put(site: &mut Site, name: &str, host: Option<Host>) -> Outcome {
     let change =
         HostChange { name: name.into(), replaces: ReplacedHost::Any, host: host.map(Box::new) };
     let command = Command::ChangeHosts { change: Box::default(), hosts: vec![change] };
@@ -51,7 +52,7 @@ fn put(site: &mut Site, name: &str, host: Option<Host>) -> Outcome {
     outcome
 }
 
-fn with_limit(max: u32, test: impl Fn(&mut Site)) {
+pub(super) fn with_limit(max: u32, test: impl Fn(&mut Site)) {
     for_each_kind_in(Version(9), Default::default(), |site| {
         configure(site, |settings| {
             (settings.keys, settings.classes) = (vec![modem()], vec![limited(max)])
@@ -60,7 +61,7 @@ fn with_limit(max: u32, test: impl Fn(&mut Site)) {
     });
 }
 
-fn with_ipv4_limit(max: u32, test: impl Fn(&mut Site)) {
+pub(super) fn with_ipv4_limit(max: u32, test: impl Fn(&mut Site)) {
     with_limit(max, |site| {
         if site.kind == Kind::Ipv4 {
             test(site);
@@ -69,7 +70,7 @@ fn with_ipv4_limit(max: u32, test: impl Fn(&mut Site)) {
 }
 
 /// Returns a host with a lease of each kind outside the pools.
-fn subscriber(value: &str) -> Host {
+pub(super) fn subscriber(value: &str) -> Host {
     let ipv6 = Host6 {
         addresses: [lease("2001:db8:1::8").address].into(),
         prefixes: [lease("2001:db8:800::/48")].into(),
@@ -129,7 +130,7 @@ fn a_lease_cannot_be_carried_to_a_subscriber_that_is_at_its_limit() {
             let binding = site.fixture.cluster.table.binding(moved).expect("a binding");
             let leases = [binding.ipv6().expect("IPv6").prefix];
             let solicit = client(2, 2, "a").solicit(site.kind);
-            let rebind = solicit.then(server_wire::v6::MessageType::REBIND, &leases);
+            let rebind = solicit.then(v6::MessageType::REBIND, &leases);
             assert_eq!(site.fixture.serve(&rebind).err(), Some(DropReason::KeyLimit));
         }
         assert!(site.obtain(client(2, 2, "c")).is_ok());
@@ -204,16 +205,57 @@ fn a_burst_of_requests_cannot_exceed_the_limit_before_the_first_commit() {
 
 #[test]
 fn a_burst_of_dhcpv6_requests_cannot_exceed_the_limit_either() {
-    with_limit(1, |site| {
-        if site.kind == Kind::Ipv4 {
-            return;
-        }
-        let request = |id| {
-            client(id, id, "a").solicit(site.kind).then(server_wire::v6::MessageType::REQUEST, &[])
-        };
+    with_ipv6_limit(1, |site| {
+        let request =
+            |id| client(id, id, "a").solicit(site.kind).then(v6::MessageType::REQUEST, &[]);
         let (first, second) = (request(1), request(2));
         site.fixture.see(&first.encode()).expect("a proposal");
         assert_eq!(site.fixture.reply(&second).summary.reason, "key_limit");
+    });
+}
+
+/// Returns a message with two IAs of the site's kind. Each names one of the `leases`, if any.
+fn with_two_ias(site: &Site, client: Client, kind: v6::MessageType, leases: &[Prefix6]) -> Ask6 {
+    let mut ask = client.solicit(site.kind).then(kind, &[]);
+    ask.ias.push((ask.ias[0].0, 77, Vec::new()));
+    ask.ias.iter_mut().zip(leases).for_each(|(ia, lease)| ia.2 = vec![*lease]);
+    ask
+}
+
+fn with_ipv6_limit(max: u32, test: impl Fn(&mut Site)) {
+    with_limit(max, |site| {
+        if site.kind != Kind::Ipv4 {
+            test(site);
+        }
+    });
+}
+
+#[test]
+fn a_copy_of_a_request_with_two_ias_is_not_counted_twice() {
+    with_ipv6_limit(2, |site| {
+        let request = with_two_ias(site, client(1, 1, "a"), v6::MessageType::REQUEST, &[]);
+        site.fixture.see(&request.encode()).expect("a proposal");
+        assert_eq!(site.fixture.reply(&request).leases().len(), 2);
+    });
+}
+
+#[test]
+fn two_ias_cannot_move_into_the_room_for_one() {
+    with_ipv6_limit(2, |site| {
+        site.obtain(client(1, 1, "a")).expect("a lease");
+        let request = with_two_ias(site, client(2, 2, "b"), v6::MessageType::REQUEST, &[]);
+        let leases = site.fixture.reply(&request).leases();
+        let moved = with_two_ias(site, client(2, 2, "a"), v6::MessageType::REQUEST, &leases);
+        assert_eq!(site.fixture.reply(&moved).leases(), leases[..1]);
+    });
+}
+
+#[test]
+fn a_reserved_lease_in_the_same_message_does_not_count() {
+    with_ipv6_limit(1, |site| {
+        put(site, "flat", Some(subscriber("a")));
+        let request = with_two_ias(site, client(1, 1, "a"), v6::MessageType::REQUEST, &[]);
+        assert_eq!(site.fixture.reply(&request).leases().len(), 2);
     });
 }
 

@@ -78,7 +78,7 @@ fn check_moved_lease<V: LedgerView>(
         && limits.any(|limit| {
             let own = recent(context.view.bindings_of_client(&request.client));
             has_other_key(choice.address, limit.0, context)
-                && quota(request, context).is_key_full(limit, choice.address, own, offers)
+                && quota(request, context).is_key_full(limit, choice.address, &[], own, offers)
         });
     if is_refused { Err(DropReason::KeyLimit) } else { Ok(()) }
 }
@@ -93,7 +93,7 @@ pub(super) fn is_key_full<V: LedgerView>(
 ) -> bool {
     request.keys.limits(request.inputs.classes, context.settings(), None).any(|limit| {
         let own = recent(context.view.bindings_of_client(&request.client)).chain(transferred);
-        quota(request, context).is_key_full(limit, address, own, offers)
+        quota(request, context).is_key_full(limit, address, &[], own, offers)
     })
 }
 

@@ -66,12 +66,19 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
     pub(in crate::v6) fn is_key_full(&self, choice: &Choice<'_>, offers: &Offers) -> bool {
         let request = self.request;
         let ia_type = Some(IaType::of(choice.prefix));
+        let earlier = || {
+            let choices = self.earlier.iter().filter_map(|ia| Some(&ia.lease.as_ref()?.choice));
+            let of_pools = choices.filter(|other| {
+                other.reservation.is_none() && Some(IaType::of(other.prefix)) == ia_type
+            });
+            Vec::from_iter(of_pools.map(|other| other.key))
+        };
         choice.reservation.is_none()
             && request.keys.limits(request.classes, request.settings, ia_type).any(|limit| {
                 let is_checked =
                     !self.has(choice) || has_other_key(choice.key, limit.0, self.context);
                 let own = self.own_records().map(|(binding, _)| binding).chain(choice.transferred);
-                is_checked && self.quota().is_key_full(limit, choice.key, own, offers)
+                is_checked && self.quota().is_key_full(limit, choice.key, &earlier(), own, offers)
             })
     }
 
