@@ -4,10 +4,11 @@ use super::change::{ChangeArguments, parameter};
 use super::values::{ReplyArguments, set_number, set_options, set_text, set_text_key};
 use crate::client::{AdminClient, AdminTarget, fill};
 use crate::terminal::output::{Listing, Output, Row};
-use anyhow::Result;
+use anyhow::{Context, Result};
 use clap::{Args, Subcommand};
 use ops_api::network::{CLASS_PATH, CLASSES_PATH, ClassPage};
-use ops_config::edit::{ClassEntry, Family};
+use ops_config::edit::{ClassEntry, Family, Keys};
+use serde_json::Value;
 use std::io;
 
 #[derive(Debug, Subcommand)]
@@ -55,6 +56,10 @@ pub(crate) struct ValueArguments {
     /// Limit on the total number of prefixes delegated to clients in the class
     #[arg(long, value_name = "NUMBER")]
     prefixes: Option<String>,
+    /// Limit on the leases of clients with the same value of a key, such as per=modem,addresses=4.
+    /// The other maximums are addresses6 and prefixes. Replaces the whole limit
+    #[arg(long, value_name = "SETTINGS")]
+    limit: Option<String>,
     /// Place this class before the named class in the order of precedence. By default, an existing
     /// class keeps its position and a new class is added last
     #[arg(long, value_name = "NAME")]
@@ -124,6 +129,9 @@ impl ValueArguments {
         set_number(&mut entry.addresses, self.addresses.as_deref(), "--addresses")?;
         set_number(&mut entry.addresses6, self.addresses6.as_deref(), "--addresses6")?;
         set_number(&mut entry.prefixes, self.prefixes.as_deref(), "--prefixes")?;
+        if let Some(text) = &self.limit {
+            entry.limit = parse_limit(text)?;
+        }
         set_text_key(&mut entry.lease6, "valid", self.lease6.as_deref());
         entry.ignore = self.ignore.or(entry.ignore);
         set_text(&mut entry.family, self.family.as_deref());
@@ -139,6 +147,19 @@ impl ValueArguments {
     fn url(&self, path: &str, query: &str) -> String {
         format!("{path}{query}{}", parameter("before", self.before.as_deref()))
     }
+}
+
+/// Parses `--limit`. The server validates the names and values.
+fn parse_limit(text: &str) -> Result<Keys> {
+    let settings = text.split(',').filter(|setting| !setting.is_empty()).map(|setting| {
+        let (name, value) = setting.split_once('=').with_context(|| {
+            format!("--limit: `{setting}` has no value; use a form such as per=modem,addresses=4")
+        })?;
+        let (name, value) = (name.trim(), value.trim());
+        let number = value.parse::<u64>().ok().filter(|_| name != "per");
+        Ok((name.to_owned(), number.map_or_else(|| value.into(), Value::from)))
+    });
+    settings.collect()
 }
 
 impl Row for ClassEntry {
