@@ -129,6 +129,10 @@ pub struct LeaseImport6 {
     pub imported: u64,
     /// The leases that were not imported.
     pub left_out: Vec<LeftOut6>,
+    /// The number of imported leases that may be subject to the limit of a class, but lack the data
+    /// that shows their class or key. They count toward that limit only from their next renewal.
+    #[serde(default)]
+    pub uncounted: u64,
 }
 
 /// An IPv6 lease that was not imported.

@@ -7,7 +7,8 @@ use crate::waits::Wait;
 use ops_config::value::{self, client_text, readable_text};
 use ops_config::vpn_of_number;
 use replication_ledger::{
-    Binding, BindingState, BindingTimes, ClientKey, HardwareAddress, LedgerView, Octets, Timestamp,
+    Billing, Binding, BindingState, BindingTimes, ClientKey, HardwareAddress, LedgerView, Octets,
+    Timestamp,
 };
 use serde::{Deserialize, Serialize};
 use std::net::Ipv4Addr;
@@ -201,9 +202,23 @@ pub struct LeaseRecord {
     /// The lease state: `active` or `declined`. The default is `active`.
     #[serde(default)]
     pub state: Option<String>,
+    /// The class toward whose limit the old server counted the lease, as in dhcpd's `billing class`.
+    /// It is ignored if network.toml has no such class. CSV files do not have this field.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub billing_class: Option<String>,
+    /// The client's value of the key in the `limit` of `billing_class`, in hexadecimal, as in
+    /// dhcpd's `billing subclass`. CSV files do not have this field.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub billing_subclass: Option<String>,
 }
 
 impl LeaseRecord {
+    /// Returns the class in which the old server counted the lease.
+    pub fn billing(&self) -> Option<Billing> {
+        let subclass = given(&self.billing_subclass).and_then(|text| value::hex(text).ok());
+        Some(Billing { class: given(&self.billing_class)?.to_owned(), subclass })
+    }
+
     /// Returns the client, its MAC address, option 82, and whether the address is declined.
     ///
     /// # Errors
@@ -218,6 +233,10 @@ impl LeaseRecord {
         let option_82 =
             columns.parse("relay_agent_information", &self.relay_agent_information, value::hex);
         let is_declined = columns.is_declined(&self.state);
+        let subclass = columns.parse("billing_subclass", &self.billing_subclass, value::hex);
+        if subclass.is_some() && given(&self.billing_class).is_none() {
+            columns.fail("billing_subclass", "a value for `billing_class` is required");
+        }
         if needs_client(&self.state) && given(&self.mac).or(given(&self.client_id)).is_none() {
             columns.fail("state", "an active lease needs a value for `mac` or `client_id`");
         }
@@ -234,6 +253,10 @@ pub struct LeaseImport {
     pub imported: u64,
     /// The leases that were not imported.
     pub left_out: Vec<LeftOut>,
+    /// The number of imported leases that may be subject to the limit of a class, but lack the data
+    /// that shows their class or key. They count toward that limit only from their next renewal.
+    #[serde(default)]
+    pub uncounted: u64,
 }
 
 /// A lease that was not imported.

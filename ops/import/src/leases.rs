@@ -3,6 +3,7 @@
 use crate::prefix::Prefix;
 use crate::v6::leases::Leases6;
 use ops_config::value::client_text;
+use replication_ledger::Billing;
 use serde::Serialize;
 use server_wire::options::format::hexadecimal;
 use std::collections::BTreeMap;
@@ -31,6 +32,7 @@ pub(crate) struct Lease {
     pub(crate) host_name: Option<Box<[u8]>>,
     /// Option 82 without code and length.
     pub(crate) relay_agent_information: Option<Box<[u8]>>,
+    pub(crate) billing: Option<Box<Billing>>,
 }
 
 impl Lease {
@@ -53,6 +55,7 @@ impl Lease {
             client_id: None,
             host_name: None,
             relay_agent_information: None,
+            billing: None,
         }
     }
 }
@@ -71,6 +74,10 @@ struct LeaseLine {
     cltt: i64,
     giaddr: Option<Ipv4Addr>,
     relay_agent_information: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    billing_class: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    billing_subclass: Option<String>,
 }
 
 /// The newest records of all addresses, from the files of one or several servers.
@@ -178,6 +185,9 @@ fn line(ip: Ipv4Addr, lease: &Lease) -> String {
         cltt: lease.cltt.max(0),
         giaddr: None,
         relay_agent_information: hex(&lease.relay_agent_information),
+        billing_class: lease.billing.as_ref().map(|billing| billing.class.clone()),
+        billing_subclass: (lease.billing.as_ref())
+            .and_then(|billing| hex(&billing.subclass.as_deref().map(Box::from))),
     };
     // These values always have a JSON form.
     serde_json::to_string(&line).unwrap_or_default()

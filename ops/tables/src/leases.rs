@@ -61,6 +61,8 @@ impl Record for LeaseRecord {
             giaddr: address(row, "giaddr"),
             relay_agent_information: row.text("relay_agent_information"),
             state: row.one("state").map(str::to_lowercase),
+            billing_class: None,
+            billing_subclass: None,
         };
         if row.is_powershell {
             match AddressState::parse(&record.state.take().unwrap_or_default()) {

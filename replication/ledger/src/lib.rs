@@ -76,7 +76,7 @@ pub use leases::hostnames::{
     AssignedName, Hostnames, NameState, RENAME_BURST_MAX, RENAME_INTERVAL_SECONDS,
 };
 pub use leases::layout::{KeyUse, Layout};
-pub use leases::limited_classes::{ClassNumber, LimitedClasses};
+pub use leases::limited_classes::{Billing, ClassNumber, LimitedClasses};
 pub use leases::line::{Line, LineCounts};
 pub use leases::line_address::{IdentifyBy4, LineMatch, Location};
 pub use leases::ownership::{Ownership, OwnershipMap};

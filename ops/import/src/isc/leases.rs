@@ -11,6 +11,7 @@ use crate::sources::{Sources, read_text};
 use crate::v6::leases::Leases6;
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
+use replication_ledger::Billing;
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
@@ -33,7 +34,8 @@ pub(super) fn read(
     report: &mut ImportReport,
 ) -> Result<LeaseFile, ImportError> {
     let unreadable = |source| ImportError::Unreadable { file: path.to_owned(), source };
-    let octets = read_text(sources, path).map_err(unreadable)?;
+    let mut octets = read_text(sources, path).map_err(unreadable)?;
+    octets.split_mut(|octet| *octet == b'\n').for_each(blank_unescaped_subclass);
     let mut reader = StatementReader::new(path, &octets);
     let (mut file, mut is_big_endian, mut is_first) = (LeaseFile::default(), false, true);
     let unread = "This lease cannot be read and was skipped. The client will be assigned an \
@@ -96,6 +98,19 @@ pub(super) fn read(
     Ok(file)
 }
 
+/// dhcpd does not escape the value in `billing subclass "NAME" "VALUE";`. A quote or backslash from
+/// a client would end the text in the wrong place, and corrupt all following leases.
+fn blank_unescaped_subclass(line: &mut [u8]) {
+    let Some(rest) = line.trim_ascii_start().strip_prefix(b"billing subclass \"") else { return };
+    let Some(name_len) = rest.windows(3).position(|part| part == b"\" \"") else { return };
+    let Some(value) = rest[name_len + 3..].trim_ascii_end().strip_suffix(b"\";") else { return };
+    if value.iter().any(|octet| b"\"\\".contains(octet)) {
+        let start = line.len() - rest.len() + name_len + 2;
+        let end = start + value.len() + 2;
+        line[start..end].fill(b' ');
+    }
+}
+
 fn lease(statement: &Statement<'_>) -> Option<Lease> {
     let mut lease = Lease::new(0, Some(0));
     let (mut starts, mut relay) = (None, BTreeMap::new());
@@ -112,6 +127,10 @@ fn lease(statement: &Statement<'_>) -> Option<Lease> {
             }
             "uid" => lease.client_id = octets(1).map(Into::into),
             "client-hostname" => lease.host_name = octets(1).map(Into::into),
+            "billing" => {
+                let subclass = octets(3).filter(|value| !value.is_empty()).map(Into::into);
+                lease.billing = part.name(2).map(|class| Box::new(Billing { class, subclass }));
+            }
             "option" => {
                 let name = part.word(1);
                 // dhcpd knows the types of these two, and writes them as a number and an address.

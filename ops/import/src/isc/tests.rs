@@ -463,6 +463,29 @@ lease 10.0.0.5 { ends 5 2025/12/19 19:00:00; cltt 3 2025/12/17 18:00:00; binding
 "#;
 
 #[test]
+fn billing_classes_are_kept_even_if_dhcpd_has_not_escaped_a_value() {
+    let cases = [
+        (r#"class "a b""#, r#""billing_class":"a b"}"#),
+        (r#"subclass "cpe" "m"b\""#, r#""billing_class":"cpe"}"#),
+        (r#"subclass "cpe" "m-0""#, r#""billing_class":"cpe","billing_subclass":"6d2d30"}"#),
+        (r#"subclass "cpe" 00:01:ff"#, r#""billing_class":"cpe","billing_subclass":"0001ff"}"#),
+    ];
+    let leases = String::from_iter((1..).zip(cases).map(|(host, (billing, _))| {
+        format!(
+            "lease 10.0.0.{host} {{\n  ends never;\n  binding state active;\n  billing {billing};\n  \
+             hardware ethernet 02:00:00:00:00:0{host};\n}}\n"
+        )
+    }));
+    let files = [("dhcpd.conf", "subnet 10.0.0.0 netmask 255.0.0.0 { }"), ("a", &leases)];
+    let import = Texts::new(files).isc_dhcpd(&["a"]).expect("the files are valid");
+    let lines = Vec::from_iter(import.leases.lines());
+    assert_eq!(lines.len(), cases.len(), "{lines:?}");
+    for (line, (_, end)) in lines.iter().zip(cases) {
+        assert!(line.ends_with(end), "{line}");
+    }
+}
+
+#[test]
 fn leases_that_run_are_taken_along() {
     let config = "subnet 10.0.0.0 netmask 255.0.0.0 { }";
     let files = [("dhcpd.conf", config), ("a", LEASES), ("b", PEER)];

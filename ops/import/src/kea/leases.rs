@@ -129,6 +129,7 @@ pub(super) fn lease<'r>(column: &impl Fn(&str) -> Option<&'r str>) -> Option<Lea
         client_id: octets("client_id"),
         host_name: column("hostname").map(|name| unescaped(name).into()),
         relay_agent_information: column("user_context").and_then(relay_agent_information),
+        billing: None,
     })
 }
 

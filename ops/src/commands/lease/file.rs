@@ -59,17 +59,25 @@ pub(crate) fn import(arguments: &ImportArguments) -> Result<()> {
     let mut file = arguments.input.open()?;
     if ops_tables::has_ipv6_leases(&mut file) {
         return import_parts(arguments, file, |api, part: &[LeaseRecord6]| {
-            let LeaseImport6 { imported, left_out } = api.post(LEASES6_PATH, &part)?;
-            Ok((
-                imported,
-                left_out.into_iter().map(|it| named(&it.prefix, it.vpn, &it.reason)).collect(),
-            ))
+            let LeaseImport6 { imported, left_out, uncounted } = api.post(LEASES6_PATH, &part)?;
+            let lines =
+                left_out.into_iter().map(|lease| named(&lease.prefix, lease.vpn, &lease.reason));
+            Ok(ImportResult { imported, left_out: lines.collect(), uncounted })
         });
     }
     import_parts(arguments, file, |api, part: &[LeaseRecord]| {
-        let LeaseImport { imported, left_out } = api.post(LEASES_PATH, &part)?;
-        Ok((imported, left_out.into_iter().map(|it| named(&it.ip, it.vpn, &it.reason)).collect()))
+        let LeaseImport { imported, left_out, uncounted } = api.post(LEASES_PATH, &part)?;
+        let lines = left_out.into_iter().map(|lease| named(&lease.ip, lease.vpn, &lease.reason));
+        Ok(ImportResult { imported, left_out: lines.collect(), uncounted })
     })
+}
+
+/// The result of importing a part of a file, in either family.
+struct ImportResult {
+    imported: u64,
+    /// A line for each lease that was left out.
+    left_out: Vec<String>,
+    uncounted: u64,
 }
 
 /// Returns the line for a lease that was left out.
@@ -78,11 +86,11 @@ fn named(lease: &dyn Display, vpn: Option<String>, reason: &str) -> String {
     format!("left out {lease}{vpn}: {reason}")
 }
 
-/// `post` sends one part. It returns the number of imported leases, and a line for each other one.
+/// `post` sends one part.
 fn import_parts<T: Record + Send>(
     arguments: &ImportArguments,
     file: Box<dyn Rereadable>,
-    post: impl Fn(&AdminClient, &[T]) -> Result<(u64, Vec<String>)>,
+    post: impl Fn(&AdminClient, &[T]) -> Result<ImportResult>,
 ) -> Result<()> {
     let path = arguments.input.file.display();
     let mut file = arguments.input.check(file, CircuitIdSpaces::default())?;
@@ -90,15 +98,17 @@ fn import_parts<T: Record + Send>(
     let problems = unknown_vpns(&api, &file.checked)?;
     ensure!(problems.is_empty(), arguments.input.refusal(&problems));
     let (read, mut imported, mut left_out) = (file.checked.records_len, 0, Vec::new());
+    let mut uncounted = 0;
     file.read("importing leases", |records| {
         let mut part_len = FIRST_PART_LEN;
         while let Some((lines, part)) = next_batch(records, part_len)? {
             let begun = Instant::now();
-            let (count, others) = post(&api, &part).with_context(|| {
+            let result = post(&api, &part).with_context(|| {
                 format!("{path}: the leases from line {} onward were not imported", lines[0])
             })?;
-            imported += count;
-            left_out.extend(others);
+            imported += result.imported;
+            uncounted += result.uncounted;
+            left_out.extend(result.left_out);
             part_len = next_part_len(part_len, begun.elapsed());
         }
         Ok(())
@@ -108,6 +118,13 @@ fn import_parts<T: Record + Send>(
         println!("and {} more", left_out.len() - NAMED_LEN_MAX);
     }
     println!("{} read, {imported} imported, {} left out", counted(read, "lease"), left_out.len());
+    if uncounted > 0 {
+        eprintln!(
+            "Warning: the file does not show the class or key of {}. Such leases count toward a \
+             class's limit only from their next renewal, so clients can exceed it until then.",
+            counted(uncounted, "lease")
+        );
+    }
     ensure!(
         !arguments.input.strict || left_out.is_empty(),
         "--strict: some leases were left out of the import"
@@ -206,6 +223,8 @@ fn record(lease: Lease) -> LeaseRecord {
         giaddr: lease.giaddr,
         relay_agent_information: lease.relay_agent_information,
         state: (lease.state != LeaseState::Active).then(|| lease.state.to_string()),
+        billing_class: None,
+        billing_subclass: None,
     }
 }
 

@@ -6,8 +6,9 @@ use crate::leases::binding::BindingEvent;
 use crate::log::command::ImportedLease;
 use crate::view::LedgerTable;
 use crate::{
-    AnnouncedImport, BindingState, Globals, KeyRange, Layout, MemberId, Outcome, PastTime, Refusal,
-    is_clear, settled_everywhere, unsettled_servers, waits_for_unseen, waits_for_unseen_in,
+    AnnouncedImport, BindingState, Globals, KeyRange, Layout, LimitedClasses, MemberId, Outcome,
+    PastTime, Refusal, is_clear, settled_everywhere, unsettled_servers, waits_for_unseen,
+    waits_for_unseen_in,
 };
 
 /// Checks that the servers could settle an announcement soon. Otherwise it would only keep addresses
@@ -130,6 +131,11 @@ impl<T: LedgerTable> Applying<'_, T> {
                     known.changed_index = index;
                 }
                 known.until = known.until.max(until);
+                if version >= LimitedClasses::RECOUNT_SINCE
+                    && known.details.is_line_of(&binding.details)
+                {
+                    known.classes = known.classes.union(&binding.classes);
+                }
             });
             return true;
         }

@@ -4,8 +4,8 @@
 //! configuration. The binding stores the classes that its client was in when the promise was made
 //! or last extended. So all members count alike.
 
-use crate::IaType;
 use crate::types::stable_hash::{stable_hash, stable_hash_64};
+use crate::{IaType, Octets, Version};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 /// The number under which leases are counted: that of a class, or of one key value within a class.
@@ -47,11 +47,31 @@ impl ClassNumber {
     }
 }
 
+/// The class in which another server counted a lease that is being imported.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Billing {
+    /// The name of the class.
+    pub class: String,
+    /// The client's value of the key by which the class counts.
+    pub subclass: Option<Octets>,
+}
+
 /// A set of classes. Most promises count towards none, and an empty set takes only eight bytes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LimitedClasses(Option<Box<Box<[ClassNumber]>>>);
 
 impl LimitedClasses {
+    /// The first version in which importing a lease again makes it count toward further limits.
+    pub const RECOUNT_SINCE: Version = Version(9);
+    /// The maximum size of a union: a total and a limit per key for each of 256 classes.
+    const UNION_LEN_MAX: usize = 512;
+
+    /// Returns the numbers that are in either set.
+    pub(crate) fn union(&self, other: &LimitedClasses) -> LimitedClasses {
+        let further = other.numbers().iter().filter(|number| !self.contains(**number));
+        self.numbers().iter().chain(further).take(Self::UNION_LEN_MAX).copied().collect()
+    }
+
     /// The numbers of the classes.
     pub fn numbers(&self) -> &[ClassNumber] {
         self.0.as_deref().map_or(&[], |numbers| numbers)

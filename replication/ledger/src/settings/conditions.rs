@@ -14,6 +14,7 @@
 //! an expression is only in the source of the settings.
 
 use crate::{FieldBuffer, Fields, Octets, Range6, Relation, Value};
+use std::collections::BTreeSet;
 
 /// A value that a condition tests: a field or an option of the message, or the client's subnet.
 /// Values are octets as in the message.
@@ -192,6 +193,15 @@ impl Question {
         1 + self.values().map(|value| value.operations.len()).sum::<usize>()
     }
 
+    /// Returns the fields that the question uses.
+    pub fn fields(&self) -> impl Iterator<Item = Field> {
+        let tested = match self {
+            Question::Value(part, _) => Some(part.field),
+            _ => None,
+        };
+        tested.into_iter().chain(self.values().flat_map(Value::fields))
+    }
+
     fn values(&self) -> impl Iterator<Item = &Value> {
         let values = match self {
             Question::Computed(value, _) => [Some(value), None],
@@ -256,6 +266,28 @@ impl Condition {
         false
     }
 
+    /// Like [`Condition::holds`], where an answer can be unknown. Returns `None` if the result
+    /// depends on such an answer.
+    pub fn outcome(&self, mut answer: impl FnMut(&Question) -> Option<bool>) -> Option<bool> {
+        let mut reachable = BTreeSet::from([0]);
+        let mut may_hold = false;
+        let mut may_fail = false;
+        while let Some(at) = reachable.pop_first() {
+            let Some(step) = self.steps.get(usize::from(at)) else {
+                may_hold |= at == HOLDS;
+                may_fail |= at != HOLDS;
+                continue;
+            };
+            let answered = answer(&step.question);
+            for (given, next) in [(true, step.yes), (false, step.no)] {
+                if answered.is_none_or(|answered| answered == given) {
+                    reachable.insert(if next > at { next } else { FAILS });
+                }
+            }
+        }
+        (may_hold != may_fail).then_some(may_hold)
+    }
+
     /// See [`Question::holds_for`].
     pub(crate) fn holds_for(&self, fields: &impl Fields) -> bool {
         self.holds(|question| question.holds_for(fields))
@@ -263,13 +295,7 @@ impl Condition {
 
     /// Returns the fields that the condition uses.
     pub fn fields(&self) -> impl Iterator<Item = Field> {
-        self.steps.iter().flat_map(|step| {
-            let tested = match &step.question {
-                Question::Value(part, _) => Some(part.field),
-                _ => None,
-            };
-            tested.into_iter().chain(step.question.values().flat_map(Value::fields))
-        })
+        self.steps.iter().flat_map(|step| step.question.fields())
     }
 }
 
@@ -331,6 +357,25 @@ mod tests {
                 answers >> (questions % 16) & 1 == 1
             });
             prop_assert!(questions <= condition.steps.len());
+        }
+
+        #[test]
+        fn outcome_is_known_exactly_if_no_unknown_answer_changes_it(
+            mut steps in prop::collection::vec(any_step(), 0..6), answers: u8, known: u8,
+        ) {
+            for (position, step) in (0..).zip(&mut steps) {
+                step.question = Question::Member(position);
+            }
+            let condition = Condition { steps };
+            let bit = |bits: u8, question: &Question| {
+                matches!(question, Question::Member(position) if bits >> position & 1 == 1)
+            };
+            let completions = (0..64).map(|guesses| answers & known | guesses & !known);
+            let results = completions.map(|all| condition.holds(|question| bit(all, question)));
+            let results = BTreeSet::from_iter(results);
+            let outcome =
+                condition.outcome(|question| bit(known, question).then(|| bit(answers, question)));
+            prop_assert_eq!(outcome, results.first().copied().filter(|_| results.len() == 1));
         }
     }
 }

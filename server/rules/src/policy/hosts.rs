@@ -5,7 +5,8 @@ use crate::policy::keys::{BuiltInKeys, KeyValues};
 use crate::radius::radius_host_of_lease;
 use crate::v4::parsed_message::RelayOptions;
 use replication_ledger::{
-    Binding, ClientKey, HardwareAddress, Host, HostKey, HostTable, NamedKeyRef, Settings,
+    Binding, ClientKey, HardwareAddress, Host, HostKey, HostTable, LeaseKey, NamedKeyRef, Settings,
+    StoredFields,
 };
 use server_wire::SubOptionCode;
 
@@ -53,8 +54,20 @@ pub fn host_of_lease<'h>(
     index: &NetworkIndex,
 ) -> Option<&'h Host> {
     let mut named = KeyValues::new(settings, |key| key.value_of_lease(binding.stored_fields()));
-    let of_radius = || radius_host_of_lease(binding, hosts, settings, index);
-    if let Some(lease) = binding.ipv6() {
+    let lease = (binding.address, binding.stored_fields());
+    find_host_of_lease(lease, &mut named, hosts, settings, index)
+        .or_else(|| radius_host_of_lease(binding, hosts, settings, index))
+}
+
+/// Like [`host_of_lease`], with the caller's values of the named keys, and without RADIUS hosts.
+pub(crate) fn find_host_of_lease<'h>(
+    (address, stored): (LeaseKey, StoredFields<'_>),
+    named: &mut KeyValues<'h>,
+    hosts: &'h HostTable,
+    settings: &Settings,
+    index: &NetworkIndex,
+) -> Option<&'h Host> {
+    if let Some(lease) = stored.details.v6() {
         let codes = [
             SubOptionCode::CIRCUIT_ID,
             SubOptionCode::REMOTE_ID,
@@ -63,16 +76,16 @@ pub fn host_of_lease<'h>(
         ];
         let keys = host_keys6(
             Some(lease.duid()),
-            &binding.hardware,
-            codes.map(|code| binding.relay_sub_option(code.0)),
+            stored.hardware,
+            codes.map(|code| stored.details.relay_sub_option(code.0)),
         );
         let subnet = settings.ipv6.subnet_position(lease.vpn(), lease.link());
         let link = subnet.map_or(&[][..], |subnet| index.v6.host_scopes(subnet));
-        return named.find_host(hosts, lease.vpn(), &keys, link.iter().copied()).or_else(of_radius);
+        return named.find_host(hosts, lease.vpn(), &keys, link.iter().copied());
     }
-    let relay = RelayOptions::stored(binding.details.relay_agent_information());
-    let link = settings.subnet_position(binding.address).map_or(&[][..], |place| index.link(place));
+    let relay = RelayOptions::stored(stored.details.relay_agent_information());
+    let link = settings.subnet_position(address).map_or(&[][..], |place| index.link(place));
     let prefixes = link.iter().filter_map(|place| Some(settings.subnets.get(*place)?.prefix));
-    let keys = host_keys(&binding.client, &binding.hardware, &relay);
-    named.find_host(hosts, binding.address.vpn, &keys, prefixes).or_else(of_radius)
+    let keys = host_keys(stored.client, stored.hardware, &relay);
+    named.find_host(hosts, address.vpn, &keys, prefixes)
 }

@@ -5,6 +5,7 @@ pub(crate) mod computed;
 pub(crate) mod given_names;
 pub(crate) mod granted_times;
 pub(crate) mod hosts;
+pub(crate) mod imported_leases;
 pub(crate) mod keys;
 pub(crate) mod names;
 pub(crate) mod parameters;

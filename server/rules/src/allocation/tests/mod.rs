@@ -1,6 +1,7 @@
 //! Policy tests. Each runs for IPv4 addresses, IPv6 addresses and delegated prefixes.
 
 mod conflicts;
+mod imports;
 mod keys;
 mod limits;
 mod site;

@@ -15,7 +15,9 @@ use ops_api::hosts::CHANGES_LEN_MAX;
 use ops_api::leases::{LEASES_PATH, LeaseImport, LeaseRecord, LeftOut};
 use ops_api::tokens::Permission::Operate;
 use ops_config::vpn_of_number;
-use replication_ledger::{ClientKey, LedgerView, Reserved, VpnAddress};
+use replication_ledger::{Billing, ClientKey, ImportedLease, LedgerView, Reserved, VpnAddress};
+use server_rules::{NetworkIndex, count_toward_limits};
+use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
 pub(super) fn routes() -> Vec<Route> {
@@ -39,13 +41,20 @@ async fn post(
     let now = runtime::now();
     let mut left_out = Vec::new();
     let mut leases = Vec::new();
+    let mut limits = LimitCounter::default();
+    let mut uncounted = BTreeSet::new();
     for (position, record) in records.iter().enumerate() {
         let read = api.backend.read(|view| record.to_lease(view.globals(), now));
         let read = read.map_err(|reason| {
             bad_request(format!("lease {} `{}`: {reason}", position + 1, record.ip))
         })?;
         match read {
-            Some(lease) => leases.push(lease),
+            Some(mut lease) => {
+                if !limits.count(&api, &mut lease, record.billing().as_ref()) {
+                    uncounted.insert(lease.bind.address);
+                }
+                leases.push(lease);
+            }
             None => left_out.push(left(record.ip, record.vpn.clone(), "it is over")),
         }
     }
@@ -56,14 +65,38 @@ async fn post(
         let explained = api.backend.read(|view| {
             let missing = asked.iter().filter_map(|(address, client)| {
                 let vpn = vpn_of_number(view.globals(), address.vpn);
-                Some(left(address.ip, vpn, why_left_out(view, *address, client)?))
+                let reason = why_left_out(view, *address, client)?;
+                uncounted.remove(address);
+                Some(left(address.ip, vpn, reason))
             });
             missing.collect::<Vec<LeftOut>>()
         });
         left_out.extend(explained);
     }
     audit(&caller, count);
-    Ok(Json(LeaseImport { imported: count, left_out }))
+    Ok(Json(LeaseImport { imported: count, left_out, uncounted: uncounted.len() as u64 }))
+}
+
+/// Runs [`count_toward_limits`] with an index of the current configuration.
+#[derive(Default)]
+pub(super) struct LimitCounter(Option<NetworkIndex>);
+
+impl LimitCounter {
+    pub(super) fn count(
+        &mut self,
+        api: &Api,
+        lease: &mut ImportedLease,
+        billing: Option<&Billing>,
+    ) -> bool {
+        api.backend.read(|view| {
+            let settings = &view.globals().settings;
+            self.0.take_if(|index| index.revision() != settings.revision);
+            settings.classes.is_empty() || {
+                let index = self.0.get_or_insert_with(|| NetworkIndex::new(settings));
+                count_toward_limits(lease, billing, view, index)
+            }
+        })
+    }
 }
 
 pub(super) fn check_len(len: usize) -> Result<(), ApiError> {

@@ -1,6 +1,6 @@
 //! `POST /v1/leases6`: imports addresses and delegated prefixes of other DHCPv6 servers.
 
-use super::import::{audit, check_len};
+use super::import::{LimitCounter, audit, check_len};
 use super::import_steps;
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
@@ -16,6 +16,7 @@ use ops_api::lease_import::NO_POOL;
 use ops_api::leases6::LEASES6_PATH;
 use ops_api::tokens::Permission::Operate;
 use replication_ledger::{Bind, BindingState, KeyRange, Layout, LedgerView, is_clear};
+use std::collections::BTreeSet;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -41,17 +42,28 @@ async fn post(
             reason: format!("lease {number} `{}`: {reason}", record.prefix),
         })?);
     }
+    let mut limits = LimitCounter::default();
+    let mut uncounted = BTreeSet::new();
+    for lease in leases.iter_mut().flatten() {
+        if !limits.count(&api, lease, None) {
+            uncounted.insert(lease.bind.address);
+        }
+    }
     let imported = import_steps::import(&api, leases.iter().flatten().cloned().collect()).await?;
     audit(&caller, imported);
     let len = records.len();
     let left_out = records.into_iter().zip(leases).filter_map(|(record, lease)| {
-        let reason = lease
-            .map_or_else(Some, |lease| api.backend.read(|view| why_left_out(view, &lease.bind)))?;
+        let reason = lease.map_or_else(Some, |lease| {
+            let reason = api.backend.read(|view| why_left_out(view, &lease.bind))?;
+            uncounted.remove(&lease.bind.address);
+            Some(reason)
+        })?;
         Some(LeftOut6 { prefix: record.prefix, vpn: record.vpn, reason: reason.to_owned() })
     });
     let left_out: Vec<LeftOut6> = left_out.collect();
     // The ledger does not count a lease that it had already and could not extend.
-    Ok(Json(LeaseImport6 { imported: (len - left_out.len()) as u64, left_out }))
+    let imported = (len - left_out.len()) as u64;
+    Ok(Json(LeaseImport6 { imported, left_out, uncounted: uncounted.len() as u64 }))
 }
 
 /// Returns the reason why a lease is not in the ledger. `None` if it is there.
