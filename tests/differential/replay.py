@@ -2,7 +2,7 @@
 """Captures real dhcpd, Kea and dnsmasq with tcpdump, and checks what `leasehold replay` reports.
 
 A correct import must match. A mistake is planted by importing a changed copy of the old server's configuration, and
-must be reported as a fault with the expected cause.
+must fail the command with the expected cause and severity.
 Exit status: 0 all reports are as expected, or nothing can be checked here (it says so); 1 one is not.
 """
 
@@ -42,9 +42,11 @@ def replay(folder: Path, capture: str, site: str, expected: Mistake | None) -> d
     if not done.stdout:
         raise lab.Failure(f"the replay of {capture} fails: {done.stderr}")
     report = json.loads(done.stdout)
-    faults = [f"{group['cause']}: {group['subject']}" for group in report["groups"] if group["severity"] == "fault"]
     if expected:
-        is_right = done.returncode == 1 and any(fault.startswith(expected.fault) for fault in faults)
+        groups = [group for group in report["groups"] if group["severity"] == expected.severity]
+        is_reported = any(f"{group['cause']}: {group['subject']}".startswith(expected.fault) for group in groups)
+        accepted = leasehold(folder, "replay", capture, site, "--allow-unknown").returncode == 0
+        is_right = done.returncode == 1 and is_reported and accepted == (expected.severity == "unknown")
     else:
         is_right = done.returncode == 0 and report["verdict"] == "match"
     if not is_right:

@@ -50,7 +50,7 @@ causes! {
     Ignored "ignored_before" Fault "Leasehold would serve a client that the old server ignored"
         "The client asked repeatedly, and the old server answered only other clients. Look for a \
          limit, a class restriction or a blocked client that network.toml lacks. The old server may \
-         also have counted leases that began before the capture and were not renewed in it.";
+         also have counted leases that are not loaded, or whose class or key the file does not show.";
     OverLimit "over_limit" Fault "The old server's leases exceed a limit"
         "Leasehold would renew these leases, but refuse new clients. Check the limit, and whether it \
          should count for the whole class or for each subscriber.";
@@ -84,6 +84,10 @@ causes! {
     KeptAddress "kept_address" Unknown "Leasehold would reuse a lease that the old server replaced"
         "The old server may have seen two clients where Leasehold sees one. Check \
          `ignore_client_id` and `identify_by`.";
+    UnlistedLease "unlisted_lease" Unknown "The old server renewed a lease that is not in the lease file"
+        "The client may have a reservation that was not imported, because dhcpd writes no lease \
+         for a fixed address. Leasehold could then assign the address to another client. \
+         Otherwise, the lease began between copying the file and starting the capture.";
     RefusedOffer "refused_by_state" Unknown "The old server refused a lease that is free here"
         "It may have had another lease on the address, or no record of this one.";
     NoRelayData "no_relay_data" Unknown "Different reply to a renewal without relay agent data"

@@ -3,12 +3,15 @@
 use crate::ledger::OldLease;
 use crate::limits::BATCH_LEN;
 use crate::replay::Replay;
+use crate::report::Family;
 use ops_api::lease_file6::LeaseRecord6;
 use ops_api::leases::LeaseRecord;
 use ops_config::{HostEntry, HostReader};
 use replication_ledger::{
-    Command, Globals, HostChange, ImportedLease, LedgerTable, Refusal, ReplacedHost, Timestamp,
+    Billing, Command, Globals, HostChange, ImportedLease, LedgerTable, Refusal, ReplacedHost,
+    Timestamp,
 };
+use server_rules::count_toward_limits;
 use thiserror::Error;
 
 /// A host or a lease that a cluster would refuse.
@@ -17,6 +20,14 @@ use thiserror::Error;
 pub struct InputError {
     line: u64,
     reason: String,
+}
+
+/// The parts of a lease record that its conversion does not keep.
+struct Summary {
+    family: Family,
+    last_transaction: Option<u64>,
+    expires: Option<u64>,
+    billing: Option<Billing>,
 }
 
 impl<T: LedgerTable> Replay<T> {
@@ -57,7 +68,13 @@ impl<T: LedgerTable> Replay<T> {
     /// # Errors
     /// The first invalid record.
     pub fn add_leases(&mut self, leases: &[(u64, LeaseRecord)]) -> Result<(), InputError> {
-        self.import(leases, |record| (record.cltt, record.expires), LeaseRecord::to_lease)
+        let summarize = |record: &LeaseRecord| Summary {
+            family: Family::Ipv4,
+            last_transaction: record.cltt,
+            expires: record.expires,
+            billing: record.billing(),
+        };
+        self.import(leases, summarize, LeaseRecord::to_lease)
     }
 
     /// Adds IPv6 leases, each with its line number.
@@ -68,24 +85,31 @@ impl<T: LedgerTable> Replay<T> {
         let convert = |record: &LeaseRecord6, globals: &Globals, now| {
             record.to_lease(globals, now).map(Result::ok)
         };
-        self.import(leases, |record| (record.cltt, record.expires), convert)
+        let summarize = |record: &LeaseRecord6| Summary {
+            family: Family::Ipv6,
+            last_transaction: record.cltt,
+            expires: record.expires,
+            billing: None,
+        };
+        self.import(leases, summarize, convert)
     }
 
-    /// `times` returns the last transaction and the expiry of a record.
     fn import<R>(
         &mut self,
         records: &[(u64, R)],
-        times: fn(&R) -> (Option<u64>, Option<u64>),
+        summarize: fn(&R) -> Summary,
         convert: fn(&R, &Globals, Timestamp) -> Result<Option<ImportedLease>, String>,
     ) -> Result<(), InputError> {
         let (ledger, counts) = (&mut self.server.ledger, &mut self.leases);
         let start = ledger.now;
         for batch in records.chunks(BATCH_LEN) {
             let mut leases = Vec::new();
+            let mut uncounted = Vec::new();
             for (line, record) in batch {
                 let lease = convert(record, ledger.table.globals(), start)
                     .map_err(|reason| InputError { line: *line, reason })?;
-                let (last_transaction, expires) = times(record);
+                let Summary { family, last_transaction, expires, billing } = summarize(record);
+                self.coverage.note_listed(family, lease.as_ref().map(|lease| lease.bind.address));
                 let until = expires.map_or(Timestamp::NEVER, Timestamp::from_seconds);
                 match lease {
                     // It would occupy its address before the capture shows its grant.
@@ -94,7 +118,12 @@ impl<T: LedgerTable> Replay<T> {
                     }
                     None if until.seconds() <= start.seconds() => counts.expired += 1,
                     None => counts.refused += 1,
-                    Some(lease) => {
+                    Some(mut lease) => {
+                        let index = &self.server.index;
+                        if !count_toward_limits(&mut lease, billing.as_ref(), &ledger.table, index)
+                        {
+                            uncounted.push(lease.bind.address);
+                        }
                         let old = OldLease { until, is_captured: false, lacks_relay_data: false };
                         ledger.old_leases.insert(lease.bind.address, old);
                         leases.push(lease);
@@ -105,6 +134,8 @@ impl<T: LedgerTable> Replay<T> {
             let loaded = ledger.import(leases);
             counts.loaded += loaded;
             counts.refused += offered - loaded;
+            uncounted.retain(|address| ledger.active(*address).is_some());
+            counts.uncounted += uncounted.len() as u64;
         }
         Ok(())
     }

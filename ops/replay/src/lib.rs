@@ -13,6 +13,7 @@
 
 mod capture;
 mod cause;
+mod coverage;
 mod dependence;
 mod dns_name;
 mod excess;

@@ -2,6 +2,7 @@
 
 use crate::capture::{Capture, CaptureError, Datagram};
 use crate::cause::{Cause, Difference};
+use crate::coverage::Coverage;
 use crate::dependence::Dependence;
 use crate::exchanges::{Exchange, Exchanges};
 use crate::findings::{ClientId, Findings};
@@ -33,6 +34,7 @@ pub struct Replay<T> {
     pub(crate) links6: Links,
     pub(crate) findings: Findings,
     pub(crate) silences: Silences,
+    pub(crate) coverage: Coverage,
     pub(crate) hosts: u64,
     pub(crate) leases: LeaseCounts,
     /// It is known once the replay runs.
@@ -59,6 +61,7 @@ impl<T: LedgerTable> Replay<T> {
             links6: Links::default(),
             findings: Findings::default(),
             silences: Silences::default(),
+            coverage: Coverage::default(),
             hosts: 0,
             leases: LeaseCounts::default(),
             dependence: Dependence::default(),
@@ -89,7 +92,7 @@ impl<T: LedgerTable> Replay<T> {
         let (totals, groups) = self.findings.finish();
         let (skipped, servers) = (capture.skipped.list(), self.replies_by_server.into_iter());
         Ok(Report {
-            verdict: Verdict::of(&totals, &groups, &skipped),
+            verdict: Verdict::of(&totals, &groups, &skipped, &self.leases),
             packets: capture.packets,
             start: time_text(capture.start),
             end: time_text(capture.time),
@@ -99,6 +102,7 @@ impl<T: LedgerTable> Replay<T> {
             totals,
             groups,
             skipped,
+            unchecked_subnets: self.coverage.unchecked_subnets(self.server.ledger.settings()),
         })
     }
 

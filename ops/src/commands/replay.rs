@@ -35,9 +35,10 @@ pub(crate) struct Arguments {
     /// Accept option 82 from directly attached clients, like `trust_option_82` in member.toml
     #[arg(long)]
     trust_option_82: bool,
-    /// Also exit with an error if differences or skipped packets could not be verified
+    /// Exit with status 0 even if some differences, skipped packets or leases could not be verified.
+    /// Use this after you have reviewed them
     #[arg(long)]
-    strict: bool,
+    allow_unknown: bool,
     /// The output format
     #[arg(long, value_enum, default_value_t)]
     output: Format,
@@ -84,7 +85,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     let report = replay.run(capture).with_context(unreadable)?;
     let passes = match report.verdict {
         Verdict::Match => true,
-        Verdict::Unknown => !arguments.strict,
+        Verdict::Unknown => arguments.allow_unknown,
         Verdict::Faults | Verdict::NothingCompared => false,
     };
     let text = match arguments.output {
@@ -97,7 +98,11 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => {}
         written => written.context("cannot write the report")?,
     }
-    ensure!(passes, report.conclusion());
+    let advice = match report.verdict {
+        Verdict::Unknown => "; review them, and accept them with --allow-unknown",
+        _ => "",
+    };
+    ensure!(passes, "{}{advice}", report.conclusion());
     Ok(())
 }
 

@@ -15,6 +15,7 @@ RELEASE, LEASEQUERY, LEASE_UNASSIGNED, LEASE_ACTIVE = 7, 10, 11, 13
 OFFICE, CABLE = "10.1.0.1", "10.2.0.1"
 NOWHERE = "0.0.0.0"
 PRINTER_MAC, BLOCKED_MAC = "02:00:00:00:01:07", "02:00:00:00:01:66"
+CAMERA_MAC = "02:00:00:00:01:09"
 REQUESTED = bytes([1, 3, 6, 15, 28, 42])
 # Longer than the time within which a replay takes two messages for copies.
 RETRANSMIT_SECONDS = 0.7
@@ -120,8 +121,18 @@ class DhcpdClients(Clients):
         header = dhcp_codec.header(xid, hardware, giaddr=CABLE, ciaddr=address, htype=bool(mac), hlen=len(hardware))
         self.ask(xid, unicast(CABLE, 67, encode(header, {53: bytes([LEASEQUERY]), 55: bytes([51, 82])})), expected)
 
+    def before_capture(self) -> None:
+        self.early.append(client(CAMERA_MAC, OFFICE))
+        # These leases are never renewed, so only the lease file shows that the modem is at its limit.
+        for number in range(2):
+            self.obtain(client(f"02:00:00:00:02:1{number}", CABLE, b"cpe", b"early"))
+        # dhcpd writes this value to its lease file without escaping it.
+        self.obtain(client("02:00:00:00:02:20", CABLE, b"cpe", b'a"b'))
+        super().before_capture()
+
     def during_capture(self) -> None:
         super().during_capture()
+        self.search_in_vain(client("02:00:00:00:02:19", CABLE, b"cpe", b"early"))
         self.search_in_vain(client("02:00:00:00:02:09", CABLE, b"cpe", b"modem-0"))
         self.query(LEASE_ACTIVE, mac="02:00:00:00:02:00")
         self.query(LEASE_ACTIVE, address=self.addresses["02:00:00:00:02:03"])

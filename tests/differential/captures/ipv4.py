@@ -3,10 +3,11 @@
 import json
 
 import lab
-from captures.clients4 import BLOCKED_MAC, CABLE, PRINTER_MAC, Clients, DhcpdClients
+from captures.clients4 import BLOCKED_MAC, CABLE, CAMERA_MAC, PRINTER_MAC, Clients, DhcpdClients
 from captures.scenario import Mistake, Scenario
 from packets import SERVER
 
+CAMERA = f"host camera {{ hardware ethernet {CAMERA_MAC}; fixed-address 10.1.0.190; }}"
 DHCPD = f"""authoritative;
 ping-check false;
 allow leasequery;
@@ -25,6 +26,7 @@ subnet 10.1.0.0 netmask 255.255.255.0 {{
 }}
 subnet 10.2.0.0 netmask 255.255.255.0 {{ option routers 10.2.0.254; range 10.2.0.100 10.2.0.199; }}
 host printer {{ hardware ethernet {PRINTER_MAC}; fixed-address 10.1.0.7; }}
+{CAMERA}
 host blocked {{ hardware ethernet {BLOCKED_MAC}; deny booting; }}
 """
 
@@ -117,6 +119,7 @@ SCENARIOS = [
         [
             *COMMON,
             Mistake("a limit for a whole class", "unserved: class_limit", "spawn with option agent.remote-id;"),
+            Mistake("a missing reservation inside a pool", "unlisted_lease", CAMERA, severity="unknown"),
             Mistake("a missing limit", "ignored_before", "lease limit 2;"),
             Mistake("a client that is no longer blocked", "ignored_before", "deny booting;"),
             Mistake("a server that is not authoritative", "no_nak", "authoritative;"),

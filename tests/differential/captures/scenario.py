@@ -24,6 +24,7 @@ class Mistake:
     correct: str = ""
     wrong: str = ""
     follows_review: bool = True
+    severity: str = "fault"
 
     def apply(self, configuration: str) -> str:
         if self.correct not in configuration:

@@ -33,6 +33,8 @@ pub struct Report {
     pub groups: Vec<Group>,
     /// The packets that were not compared.
     pub skipped: Vec<SkippedPackets>,
+    /// The subnets for which the capture has no offer or lease. The verdict says nothing about them.
+    pub unchecked_subnets: Vec<String>,
 }
 
 /// The result of a replay in one word.
@@ -43,20 +45,28 @@ pub enum Verdict {
     Faults,
     /// The capture has no request with a reply.
     NothingCompared,
-    /// There is no fault, but a group is unknown or skipped packets may hide one.
+    /// There is no fault, but an unknown group, a skipped packet or a refused lease may hide one.
     Unknown,
     /// All differences are harmless.
     Match,
 }
 
 impl Verdict {
-    pub(crate) fn of(totals: &Totals, groups: &[Group], skipped: &[SkippedPackets]) -> Verdict {
+    pub(crate) fn of(
+        totals: &Totals,
+        groups: &[Group],
+        skipped: &[SkippedPackets],
+        leases: &LeaseCounts,
+    ) -> Verdict {
         let has = |severity| groups.iter().any(|group| group.severity == severity);
         if has(Severity::Fault) {
             Verdict::Faults
         } else if totals.compared_ipv4 + totals.compared_ipv6 == 0 {
             Verdict::NothingCompared
-        } else if has(Severity::Unknown) || skipped.iter().any(|row| row.may_hide_faults) {
+        } else if has(Severity::Unknown)
+            || skipped.iter().any(|row| row.may_hide_faults)
+            || leases.refused > 0
+        {
             Verdict::Unknown
         } else {
             Verdict::Match
@@ -78,6 +88,8 @@ pub struct OldServer {
 pub struct LeaseCounts {
     /// Loaded from the files.
     pub loaded: u64,
+    /// Loaded, but without the data that shows whether they count toward the limit of a class.
+    pub uncounted: u64,
     /// Not loaded, because they had expired at the start of the capture.
     pub expired: u64,
     /// Not loaded, because they were granted or renewed after the start of the capture.

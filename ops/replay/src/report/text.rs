@@ -12,6 +12,13 @@ fn counted(count: u64, singular: &str, plural: &str) -> String {
     format!("{count} {}", if count == 1 { singular } else { plural })
 }
 
+fn subnet_list(subnets: &[String]) -> String {
+    match subnets.split_at(subnets.len().min(LISTED_SUBNETS_MAX)) {
+        (listed, []) => listed.join(", "),
+        (listed, more) => format!("{} and {} more", listed.join(", "), more.len()),
+    }
+}
+
 /// Writes a label and a wrapped text. No control character reaches the terminal.
 fn field(out: &mut Formatter<'_>, indent: usize, label: &str, text: &str) -> fmt::Result {
     let margin = indent + LABEL_WIDTH;
@@ -48,7 +55,7 @@ impl Display for Report {
         for row in &self.skipped {
             writeln!(out, "  {}: {}", counted(row.packets, "packet", "packets"), row.explanation)?;
         }
-        Ok(())
+        self.write_unchecked(out)
     }
 }
 
@@ -67,14 +74,47 @@ impl Report {
             Verdict::NothingCompared => "no replies were compared; capture both requests and \
                                          replies on the old server (UDP port 67 or 547)"
                 .to_owned(),
-            Verdict::Unknown if count(Severity::Unknown) > 0 => {
-                "no faults found, but the groups marked UNKNOWN could not be verified".to_owned()
-            }
             Verdict::Unknown => {
-                "no faults found, but the skipped packets could not be verified".to_owned()
+                let has_gaps = self.skipped.iter().any(|row| row.may_hide_faults);
+                let doubts = [
+                    (count(Severity::Unknown) > 0, "the groups marked UNKNOWN"),
+                    (has_gaps, "the skipped packets"),
+                    (self.leases.refused > 0, "the leases that could not be loaded"),
+                ];
+                let doubts = doubts.into_iter().filter_map(|(exists, text)| exists.then_some(text));
+                format!(
+                    "incomplete result: {} may hide faults",
+                    Vec::from_iter(doubts).join(" and ")
+                )
             }
-            Verdict::Match => "no faults found".to_owned(),
+            Verdict::Match => {
+                let compared = self.totals.compared_ipv4 + self.totals.compared_ipv6;
+                let replies = counted(compared, "compared reply", "compared replies");
+                match self.unchecked_subnets.len() as u64 {
+                    0 => format!("no faults in {replies}"),
+                    count => format!(
+                        "no faults in {replies}; {} not checked",
+                        counted(count, "subnet", "subnets")
+                    ),
+                }
+            }
         }
+    }
+
+    fn write_unchecked(&self, out: &mut Formatter<'_>) -> fmt::Result {
+        if self.verdict == Verdict::NothingCompared {
+            return Ok(());
+        }
+        writeln!(out, "\nNot checked:")?;
+        if !self.unchecked_subnets.is_empty() {
+            let subnets = subnet_list(&self.unchecked_subnets);
+            field(out, 2, "Subnets:", &format!("The capture has no offer or lease in {subnets}."))?;
+        }
+        let clients = "Clients that are not in the capture, and limits that no client has reached.";
+        field(out, 2, "Clients:", clients)?;
+        let hosts = "A missing reservation inside a pool usually looks like a dynamic lease. \
+                     Compare the number of loaded hosts with the old server's reservations.";
+        field(out, 2, "Hosts:", hosts)
     }
 
     fn write_overview(&self, out: &mut Formatter<'_>) -> fmt::Result {
@@ -106,10 +146,11 @@ impl Display for LeaseCounts {
     fn fmt(&self, out: &mut Formatter<'_>) -> fmt::Result {
         out.write_str(&counted(self.loaded, "lease", "leases"))?;
         let others = [
+            (self.uncounted, "of them with an unknown class or key for limits"),
             (self.inferred, "inferred from renewals"),
             (self.expired, "expired before the capture"),
             (self.newer_than_capture, "newer than the capture's start"),
-            (self.refused, "outside the pools or reserved for other clients"),
+            (self.refused, "not loaded (outside the pools, or reserved for other clients)"),
         ];
         let mut others = others.iter().filter(|(count, _)| *count > 0);
         others.try_for_each(|(count, text)| write!(out, "; {count} {text}"))
@@ -140,12 +181,8 @@ impl Display for Group {
             ),
             counted(self.messages, "request", "requests")
         );
-        let (listed, more) = self.subnets.split_at(self.subnets.len().min(LISTED_SUBNETS_MAX));
-        if !listed.is_empty() {
-            affected += &format!(", in {}", listed.join(", "));
-        }
-        if !more.is_empty() {
-            affected += &format!(" and {} more", more.len());
+        if !self.subnets.is_empty() {
+            affected += &format!(", in {}", subnet_list(&self.subnets));
         }
         field(out, 2, "Affects:", &affected)?;
         field(out, 2, "Example:", &self.example.to_string())?;

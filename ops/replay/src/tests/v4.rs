@@ -228,10 +228,60 @@ fn lease_files_from_before_and_after_the_capture_cause_no_fault() {
     let report = replay_with(NETWORK, &two_clients().pcap(), |replay| {
         replay.add_leases(&leases.map(|lease| (1, lease))).unwrap();
     });
-    assert_eq!(report.verdict, Verdict::Match, "{report}");
-    let counts =
-        LeaseCounts { loaded: 2, expired: 1, newer_than_capture: 1, refused: 1, inferred: 0 };
+    assert_groups(&report, &[], &[]);
+    let counts = LeaseCounts {
+        loaded: 2,
+        expired: 1,
+        newer_than_capture: 1,
+        refused: 1,
+        ..Default::default()
+    };
     assert_eq!(report.leases, counts);
+    assert_eq!(report.verdict, Verdict::Unknown, "client 5 would lose its address");
+    assert!(report.conclusion().contains("leases that could not be loaded"), "{report}");
+}
+
+fn with_lease(network: &str, recording: &Recording, lease: serde_json::Value) -> crate::Report {
+    replay_with(network, &recording.pcap(), |replay| {
+        replay.add_leases(&[(1, serde_json::from_value(lease).unwrap())]).unwrap();
+    })
+}
+
+#[test]
+fn loaded_leases_count_toward_limits() {
+    let network = format!(
+        "[[key]]\nname = 'line'\nvalue = 'relay.remote-id'\n[[class]]\nname = 'cpe'\n\
+         match = 'not exists option.user-class'\nlimit = {{ per = 'line', addresses = 1 }}\n{NETWORK}"
+    );
+    let mut recording = Recording::default();
+    recording.obtain_with(&on_line(2, 7), 51, |reply| reply);
+    let mut lease = json!({ "ip": "10.0.0.50", "mac": "02:00:00:00:00:01", "relay_agent_information": "020107" });
+    let report = with_lease(&network, &recording, lease.clone());
+    assert_eq!((report.verdict, report.leases.uncounted), (Verdict::Match, 1), "{report}");
+    lease["billing_class"] = "cpe".into();
+    let report = with_lease(&network, &recording, lease);
+    assert_eq!(groups(&report, Severity::Fault), ["unserved: key_limit (1)"], "{report}");
+    assert_eq!(report.leases.uncounted, 0);
+}
+
+#[test]
+fn a_renewal_that_the_lease_file_lacks_may_be_a_missing_reservation() {
+    let mut recording = Recording::default();
+    recording.obtain(3, 53).wait(1800).renew(1, 50).renew(3, 53);
+    let lease = json!({ "ip": "10.0.0.50", "mac": "02:00:00:00:00:01" });
+    assert_groups(&with_lease(NETWORK, &recording, lease.clone()), &[], &[]);
+    assert_groups(
+        &with_lease(NETWORK, recording.renew(2, 52), lease),
+        &[],
+        &["unlisted_lease (1)"],
+    );
+}
+
+#[test]
+fn a_match_names_the_subnets_that_it_does_not_cover() {
+    let report = replay(NETWORK, &two_clients().pcap());
+    assert_eq!(report.unchecked_subnets, ["2001:db8:1::/64"]);
+    assert_eq!(report.conclusion(), "no faults in 6 compared replies; 1 subnet not checked");
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use super::messages::{Message6, lease6};
 use super::recording::Recording;
-use super::{assert_groups, replay};
+use super::{assert_groups, replay, replay_with};
 use crate::Verdict;
 use crate::fuzz::NETWORK;
 use server_wire::v6::{MessageType, Writer};
@@ -50,6 +50,23 @@ fn leases_from_the_old_server_count_towards_limits() {
     let class = "[[class]]\nname = 'all'\nfamily = 'ipv6'\nmatch = 'link-address in 2001:db8::/32'\nprefixes = 1\n";
     let network = format!("{}{class}", network().replace(POOL, r#"pools = ["2001:db8:1::/64"]"#));
     assert_groups(&replay(&network, &two_clients().pcap()), &["unserved: class_limit (1)"], &[]);
+}
+
+#[test]
+fn loaded_leases_count_toward_limits_and_reveal_missing_ones() {
+    let class = "[[class]]\nname = 'all'\nfamily = 'ipv6'\nmatch = 'exists duid'\nprefixes = 1\n";
+    let with_lease = |network: &str, recording: &Recording| {
+        let lease = serde_json::json!({ "prefix": SECOND[1], "duid": "000309", "iaid": 1 });
+        replay_with(network, &recording.pcap(), |replay| {
+            replay.add_leases6(&[(1, serde_json::from_value(lease).unwrap())]).unwrap();
+        })
+    };
+    let report = with_lease(&(network() + class), Recording::default().obtain6(1, &FIRST));
+    assert_groups(&report, &["unserved: class_limit (1)"], &[]);
+    assert_eq!(report.unchecked_subnets, ["10.0.0.0/24"]);
+    let renew = Message6::new(MessageType::RENEW, 1, &FIRST);
+    let report = with_lease(&network(), Recording::default().exchange6(&renew, &FIRST));
+    assert_groups(&report, &[], &["unlisted_lease (1)"]);
 }
 
 #[test]

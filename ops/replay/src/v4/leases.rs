@@ -6,6 +6,7 @@ use crate::findings::Step;
 use crate::lease_times::Circumstances;
 use crate::placement::{self, Place, Recipient, link_of};
 use crate::replay::Replay;
+use crate::report::Family;
 use crate::server::Decision;
 use replication_ledger::{
     Bind, BindingState, ClientKey, Details, LedgerTable, Refusal, RequestedNames, VpnAddress,
@@ -105,6 +106,14 @@ impl<T: LedgerTable> Replay<T> {
         }
         if let Some(pool_use) = place.pool_use(&decision.classes) {
             self.findings.note_used_pool(pool_use);
+        }
+        self.coverage.note_subnet(self.server.ledger.settings(), address.vpn, address.ip.into());
+        if is_granted {
+            differences.extend(self.coverage.note_grant(
+                Family::Ipv4,
+                &place,
+                case.step == Step::Renew,
+            ));
         }
         self.follow4(&decision, is_granted.then_some(lease), lacks_relay_data);
         if lacks_relay_data {

@@ -8,6 +8,7 @@ use crate::lease_times::{self, Circumstances};
 use crate::ledger::OldLease;
 use crate::placement::{self, Place, Recipient};
 use crate::replay::Replay;
+use crate::report::Family;
 use crate::server::Decision;
 use replication_ledger::{
     Bind, ClientKey, Details, Details6, HardwareAddress, Identity6, LedgerTable, Prefix6,
@@ -55,6 +56,8 @@ struct OldGrant {
     lease: Lease,
     place: Place,
     previous: Option<OldLease>,
+    /// The request names this lease.
+    is_named: bool,
 }
 
 /// Removes and returns our counterpart of a lease: the same one, or another one of its IA.
@@ -106,7 +109,29 @@ impl<T: LedgerTable> Replay<T> {
             self.follow6(case, &grants, &second, vpn);
         }
         differences.extend(exceeded_limits(&decision, &self.server.ledger.table));
+        for grant in &grants {
+            self.note_subnet6(vpn, &grant.lease, &decision);
+            if is_granted {
+                let is_renewal = case.step == Step::Renew && grant.is_named;
+                differences.extend(self.coverage.note_grant(
+                    Family::Ipv6,
+                    &grant.place,
+                    is_renewal,
+                ));
+            }
+        }
         (decision, differences)
+    }
+
+    /// Records the subnet of an address, or for a prefix that of the client's link.
+    fn note_subnet6(&mut self, vpn: VpnNumber, lease: &Lease, decision: &Decision) {
+        let subnet = match lease.ia.0 {
+            IaType::Address => Some(lease.prefix),
+            IaType::Prefix => decision.subnet.as_ref().and_then(|prefix| prefix.parse().ok()),
+        };
+        if let Some(subnet) = subnet {
+            self.coverage.note_subnet(self.server.ledger.settings(), vpn, subnet.address.into());
+        }
     }
 
     /// Brings the ledger to the state that a lease of the old server implies.
@@ -121,11 +146,12 @@ impl<T: LedgerTable> Replay<T> {
         let place = Place::ipv6(&self.server.ledger, vpn, lease.prefix);
         recipient.make_room(&mut self.server.ledger, &place);
         let previous = place.key.and_then(|key| self.server.ledger.old_leases.get(&key).copied());
-        let grant = OldGrant { lease, place, previous };
         let mut named = case.request.message.ias().flat_map(|ia| ia.leases());
+        let is_named = named.any(|named| Prefix6::new(named.address, named.length) == lease.prefix);
+        let grant = OldGrant { lease, place, previous, is_named };
         // At the cutover, the lease import will supply the leases from before the capture.
         if case.step == Step::Renew
-            && named.any(|named| Prefix6::new(named.address, named.length) == lease.prefix)
+            && is_named
             && !grant.place.is_reserved
             && let Some(bind) = self.bind6(case, vpn, &grant, None)
             && self.server.ledger.active(bind.address).is_none()
