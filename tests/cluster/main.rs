@@ -29,6 +29,7 @@ mod incomplete_data;
 mod ipv6;
 mod ipv6_only;
 mod kerberos;
+mod key_limits;
 mod kill_loop;
 mod knot;
 mod late_address;

@@ -14,6 +14,7 @@ mod table;
 mod table6;
 mod table_combined;
 mod table_devices;
+mod table_keys;
 mod table_outages;
 
 use anyhow::{Context, bail, ensure};
@@ -34,6 +35,7 @@ fn mutations() -> impl Iterator<Item = &'static Mutation> {
         table6::MUTATIONS,
         table_combined::MUTATIONS,
         table_devices::MUTATIONS,
+        table_keys::MUTATIONS,
         table_outages::MUTATIONS,
     ]
     .into_iter()
