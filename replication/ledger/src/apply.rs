@@ -219,6 +219,9 @@ impl<T: LedgerTable> Applying<'_, T> {
                 }
             }
             Command::Vacate { address, client, cltt } => self.vacate(address, &client, cltt),
+            Command::DeleteLease { address, client, cltt } => {
+                self.delete_lease(address, &client, cltt)
+            }
             Command::Expire { addresses } => Ok(self.each(&addresses, Self::expire)),
             Command::Free { addresses } => Ok(self.each(&addresses, Self::free)),
             Command::Disown { range } => self.disown(sender, session, range),

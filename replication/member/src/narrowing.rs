@@ -69,6 +69,7 @@ impl Narrowing {
             | Command::Decline { address, .. }
             | Command::Reset { address }
             | Command::Revoke { address, .. }
+            | Command::DeleteLease { address, .. }
             | Command::Vacate { address, .. } => {
                 self.ended.insert(*address);
             }

@@ -222,6 +222,7 @@ fn set_aside_unknown(
         | Command::Decline { address, .. }
         | Command::Reset { address }
         | Command::Revoke { address, .. }
+        | Command::DeleteLease { address, .. }
         | Command::Vacate { address, .. } => ended.push(*address),
         Command::Disown { range } | Command::Grant { range, .. } => set_aside.push(*range),
         _ => {}

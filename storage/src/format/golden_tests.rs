@@ -367,6 +367,7 @@ fn samples_with_ports(version: Version) -> Vec<(&'static str, Vec<u8>)> {
     };
     batch.proposals[0].commands = vec![
         ledger::Command::Bind(Box::new(bind)),
+        ledger::Command::DeleteLease { address, client: client.clone(), cltt: binding.cltt },
         ledger::Command::ReleaseMoved { address, client, base_index: 7 },
     ];
     let encode_commands = |batch: &Batch| encode_batch(version, batch).expect("encodes");

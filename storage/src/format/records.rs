@@ -98,7 +98,7 @@ fields! {
     PrefixPool {
         since 7: 1 name, 2 vpn, 3 prefix, 4 length, 5 ranges, 6 link_subnet, 7 rules, 8 labels;
     }
-    PoolRules6 { since 7: 1 classes, 2 options, 3 lifetimes, 4 conditionals; }
+    PoolRules6 { since 7: 1 classes, 2 options, 3 lifetimes, 4 conditionals; since 9: 5 id; }
     Conditional6 { since 7: 1 condition, 2 options, 3 lifetimes; }
     Reservation6 { since 7: 1 key, 2 address, 3 prefix, 4 host_name, 5 options; }
     OptionValue6 { since 7: 1 code, 2 data, 3 sending; since 8: 4 merges; since 9: 5 computed; }
@@ -129,6 +129,7 @@ fields! {
     PoolRules {
         since 6: 1 range, 2 classes, 3 options, 4 lease, 5 allocation;
         since 7: 6 boot, 7 conditionals;
+        since 9: 8 id;
     }
     Conditional { since 7: 1 condition, 2 options, 3 boot, 4 lease; }
     Reservation {
@@ -274,7 +275,8 @@ variants! {
             46 Transfer { bind, base_index },
             47 SetKerberosFaults { key, faults };
         since 9:
-            48 ReleaseMoved { address, client, base_index };
+            48 ReleaseMoved { address, client, base_index },
+            49 DeleteLease { address, client, cltt };
     }
     TakeOver { since 7: 0 Nothing, 1 Dhcpd, 2 Unowned, 3 All; }
     ClassFamily { since 7: 0 Ipv4, 1 Ipv6, 2 All; }

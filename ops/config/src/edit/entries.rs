@@ -108,6 +108,9 @@ pub struct PoolEntry {
     /// The pool's address range.
     #[schema(example = "10.30.0.50-10.30.0.250")]
     pub range: String,
+    /// The `pool-id` in the Kea API. If omitted, the pool is numbered automatically.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub id: Option<u32>,
     /// Ranges that are excluded from the pool.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub exclude: Vec<String>,

@@ -21,6 +21,9 @@ pub struct PrefixPoolEntry {
     /// The length of each delegated prefix.
     #[schema(example = 56, minimum = 16, maximum = 64)]
     pub length: u8,
+    /// The `pool-id` in the Kea API. If omitted, the pool is numbered automatically.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub id: Option<u32>,
     /// The pool's VPN (VRF). Omitted for the global address space.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub vpn: Option<String>,

@@ -299,6 +299,7 @@ fn entries_have_all_keys_that_the_file_has() {
     }
     check::<SubnetEntry>("[[subnet]]\nprefix = '10.0.0.0/24'");
     check::<PoolEntry>("[[subnet]]\nprefix = '10.0.0.0/24'\n[[subnet.pool]]\nrange = '10.0.0.9'");
+    check::<PrefixPoolEntry>("[[prefix_pool]]\nname = 'a'\nprefix = 'fd00::/40'\nlength = 56");
     check::<ClassEntry>("[[class]]\nname = 'a'");
 }
 

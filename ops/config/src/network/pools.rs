@@ -42,6 +42,7 @@ impl<'a> Pools<'a> {
             .need("range", "add a setting such as range = \"10.20.1.0-10.20.1.99\"")
             .and_then(|item| Some((item.parse(value::range)?, item)));
         self.excluded.append(&mut placed(table.take("exclude"), value::range));
+        let id = id_of(&mut table);
         let classes = classes_of(&mut table, layer, ClassFamily::Ipv4);
         let own = table.section("options").map(|keys| options::read(&keys, &layer.definitions));
         let fits_default = layer.lease.fits_default();
@@ -55,6 +56,7 @@ impl<'a> Pools<'a> {
         self.ranges.push((range, item));
         self.rules.push(PoolRules {
             range,
+            id,
             classes,
             options: own.unwrap_or_default(),
             lease: lease.unwrap_or_default(),
@@ -78,6 +80,11 @@ impl<'a> Pools<'a> {
         })
         .collect()
     }
+}
+
+/// Reads the `id` of a pool of any kind. As in Kea, several pools may have the same one.
+pub(super) fn id_of(table: &mut Section<'_>) -> Option<u32> {
+    table.take("id")?.integer(0..=u32::MAX.into())?.try_into().ok()
 }
 
 /// Reads the `classes` of a pool of this family.

@@ -4,7 +4,9 @@ use super::{Applied, Applying};
 use crate::cluster::partner_down::finite_lease_seconds_max;
 use crate::leases::binding::BindingEvent;
 use crate::view::LedgerTable;
-use crate::{BindingState, ClientKey, LeaseKey, Outcome, Refusal, Timestamp};
+use crate::{
+    Binding, BindingState, ClientKey, LeaseKey, Outcome, PastTime, Refusal, Reserved, Timestamp,
+};
 use std::collections::BTreeMap;
 
 /// The most vacated addresses that the ledger remembers.
@@ -16,14 +18,10 @@ impl<T: LedgerTable> Applying<'_, T> {
         &mut self,
         address: LeaseKey,
         client: &ClientKey,
-        cltt: crate::PastTime,
+        cltt: PastTime,
     ) -> Applied {
         let (index, now) = (self.index, self.now);
-        let known = self.table.binding(address).filter(|binding| binding.client == *client);
-        let known = known.ok_or(Refusal::NoSuchBinding)?;
-        if known.cltt != cltt {
-            return Err(Refusal::PromisedSince);
-        }
+        let known = self.promise_as_seen(address, client, cltt)?;
         if known.until <= now {
             return Ok(Outcome::Done { count: 0 });
         }
@@ -40,6 +38,54 @@ impl<T: LedgerTable> Applying<'_, T> {
         });
         self.remember_vacated(address, told);
         self.ended(address, was_held, Some(true))
+    }
+
+    // [AV-W1] A deletion alone does not shorten the wait: the device may still be running.
+    pub(super) fn delete_lease(
+        &mut self,
+        address: LeaseKey,
+        client: &ClientKey,
+        cltt: PastTime,
+    ) -> Applied {
+        if self.promise_as_seen(address, client, cltt)?.state != BindingState::Reset {
+            self.reset(address)?;
+        }
+        self.table.amend(address, |binding| {
+            binding.held_since = binding.held_since.with_deletion(true);
+        });
+        self.vacate_if_replaced(address);
+        Ok(Outcome::Done { count: 1 })
+    }
+
+    /// Vacates a deleted lease whose address is reserved for another client. A reservation for a
+    /// line counts too, because it is also meant for the next device on that line.
+    // [AV-W1]
+    pub(super) fn vacate_if_replaced(&mut self, address: LeaseKey) {
+        let is_replaced = |binding: &&Binding| {
+            binding.is_deleted()
+                && Reserved::of(&*self.table, address)
+                    .is_some_and(|reserved| !reserved.names_holder(binding))
+        };
+        if let Some(old) = self.table.binding(address).filter(is_replaced) {
+            let client = old.client.clone();
+            // It cannot be refused, because it names the present promise.
+            let _ = self.vacate(address, &client, old.cltt);
+        }
+    }
+
+    /// Returns the binding, unless its client or its promise has changed since the sender read it.
+    fn promise_as_seen(
+        &self,
+        address: LeaseKey,
+        client: &ClientKey,
+        cltt: PastTime,
+    ) -> Result<&Binding, Refusal> {
+        let known = self.table.binding(address).filter(|binding| binding.client == *client);
+        let known = known.ok_or(Refusal::NoSuchBinding)?;
+        if known.cltt != cltt {
+            return Err(Refusal::PromisedSince);
+        }
+        Ok(known)
     }
 
     /// Remembers until when a device may use the address, if it is there after all.

@@ -149,6 +149,11 @@ impl Binding {
         self.held_since.is_transferred()
     }
 
+    /// True if an operator has deleted this lease, and its address is not free yet [AV-W1].
+    pub fn is_deleted(&self) -> bool {
+        self.state == BindingState::Reset && self.held_since.is_deleted()
+    }
+
     /// True if the binding has a holding that is not in the history yet.
     pub fn has_open_holding(&self) -> bool {
         match self.held_since.ending() {
@@ -182,6 +187,8 @@ impl Binding {
         if self.state != transition.to {
             self.state = transition.to;
             self.state_since = PastTime::at(now);
+            // A deletion must not count for a later promise to the same client.
+            self.held_since = self.held_since.with_deletion(false);
         }
         true
     }

@@ -8,11 +8,12 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HeldSince(u64);
 
+const DELETED: u64 = 1 << 59;
 const TRANSFERRED: u64 = 1 << 60;
 const IS_WALL: u64 = 1 << 61;
 const WITHHELD: u64 = 1 << 62;
 const PUBLISHED: u64 = 1 << 63;
-const MILLIS: u64 = TRANSFERRED - 1;
+const MILLIS: u64 = DELETED - 1;
 
 /// Whether the end of a holding is in the history and the events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,6 +63,15 @@ impl HeldSince {
     /// Notes whether the lease was taken over from an earlier identity. Never so before version 8.
     pub(crate) fn with_transfer(self, is_transferred: bool) -> HeldSince {
         HeldSince(if is_transferred { self.0 | TRANSFERRED } else { self.0 & !TRANSFERRED })
+    }
+
+    pub(crate) fn is_deleted(self) -> bool {
+        self.0 & DELETED != 0
+    }
+
+    /// Notes whether [`crate::Command::DeleteLease`] named the lease. Never so before version 9.
+    pub(crate) fn with_deletion(self, is_deleted: bool) -> HeldSince {
+        HeldSince(if is_deleted { self.0 | DELETED } else { self.0 & !DELETED })
     }
 
     pub(crate) fn ending(self) -> Ending {

@@ -331,6 +331,16 @@ pub enum Command {
         /// The log index at which the sender saw the binding changed last.
         base_index: u64,
     },
+    /// Like `Reset`, and also for a lease that was reset before. The address is vacated as soon as
+    /// it is reserved for another client [AV-W1].
+    DeleteLease {
+        /// The address.
+        address: LeaseKey,
+        /// The client that has the address or had it last.
+        client: ClientKey,
+        /// [`crate::Binding::cltt`] as the sender saw it. Another promise does not end.
+        cltt: crate::PastTime,
+    },
     /// Like `Bind`, for a lease that the same device has under another identity [AV-Q13], or that
     /// belongs to the client's line [AV-Q16].
     Transfer {
@@ -348,6 +358,8 @@ impl Command {
     pub const REVOKE_SINCE: Version = Version(8);
     /// The version from which [`Command::AssertLostEntries`] exists.
     pub const LOST_ENTRIES_SINCE: Version = Version(8);
+    /// The first version with [`Command::DeleteLease`].
+    pub const DELETE_LEASE_SINCE: Version = Version(9);
     /// The first version with [`Command::SetInitialDuid`].
     pub const INITIAL_DUID_SINCE: Version = Version(8);
 
@@ -391,6 +403,7 @@ impl Command {
             | Command::Decline { address, .. }
             | Command::Reset { address }
             | Command::Revoke { address, .. }
+            | Command::DeleteLease { address, .. }
             | Command::Vacate { address, .. }
             | Command::RecordDnsResult { address, .. } => Some(*address),
             _ => None,
@@ -405,6 +418,7 @@ impl Command {
             | Command::Decline { address, .. }
             | Command::Reset { address }
             | Command::Revoke { address, .. }
+            | Command::DeleteLease { address, .. }
             | Command::Vacate { address, .. } => Some(*address),
             // It may displace the lease of another client.
             Command::Adopt(bind) | Command::Transfer { bind, .. } => Some(bind.address),

@@ -22,6 +22,8 @@ pub enum Allocation {
 pub struct PoolRules {
     /// The addresses of the pool, including excluded ones.
     pub range: AddressRange,
+    /// The number by which the Kea API refers to the pool, if one is configured.
+    pub id: Option<u32>,
     /// The classes whose clients get an address of the pool, as positions in
     /// [`crate::Settings::classes`]. Empty for all clients.
     pub classes: Vec<u16>,
@@ -43,6 +45,7 @@ impl PoolRules {
     pub fn new(range: AddressRange) -> PoolRules {
         PoolRules {
             range,
+            id: None,
             classes: Vec::new(),
             options: Vec::new(),
             lease: LeaseTimeOverrides::default(),

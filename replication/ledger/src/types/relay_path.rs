@@ -72,20 +72,25 @@ impl<'a> PathHop<'a> {
     pub fn option(&self, code: u16) -> Option<&'a [u8]> {
         values_of(self.options, code).next()
     }
+
+    /// The codes and values of all options. The inner layers are the value of Relay Message.
+    pub fn options(&self) -> impl Iterator<Item = (u16, &'a [u8])> + use<'a> {
+        options_of(self.options)
+    }
 }
 
 /// Returns the values of the options or sub-options with this code.
-fn values_of(mut rest: &[u8], code: u16) -> impl Iterator<Item = &[u8]> {
+fn values_of(options: &[u8], code: u16) -> impl Iterator<Item = &[u8]> {
+    options_of(options).filter_map(move |(this, value)| (this == code).then_some(value))
+}
+
+fn options_of(mut rest: &[u8]) -> impl Iterator<Item = (u16, &[u8])> {
     std::iter::from_fn(move || {
-        loop {
-            let (this, tail) = rest.split_first_chunk()?;
-            let (len, tail) = tail.split_first_chunk()?;
-            let (value, tail) = tail.split_at_checked(u16::from_be_bytes(*len).into())?;
-            rest = tail;
-            if u16::from_be_bytes(*this) == code {
-                return Some(value);
-            }
-        }
+        let (code, tail) = rest.split_first_chunk()?;
+        let (len, tail) = tail.split_first_chunk()?;
+        let (value, tail) = tail.split_at_checked(u16::from_be_bytes(*len).into())?;
+        rest = tail;
+        Some((u16::from_be_bytes(*code), value))
     })
 }
 

@@ -11,18 +11,18 @@ fn key(number: u8) -> ReservationKey {
 }
 
 /// A host with the hardware addresses of these clients.
-fn host(name: &str, clients: &[u8], addresses: &[&str]) -> HostChange {
+pub(super) fn host(name: &str, clients: &[u8], addresses: &[&str]) -> HostChange {
     let keys: Vec<ReservationKey> = clients.iter().map(|number| key(*number)).collect();
     let addresses = addresses.iter().map(|text| ip(text).ip).collect();
     let host = Box::new(Host { addresses, ..Host::new(name, keys) });
     HostChange { name: name.into(), replaces: ReplacedHost::Any, host: Some(host) }
 }
 
-fn gone(name: &str) -> HostChange {
+pub(super) fn gone(name: &str) -> HostChange {
     HostChange { name: name.into(), replaces: ReplacedHost::Any, host: None }
 }
 
-fn own(address: &str, client: u8) -> Command {
+pub(super) fn own(address: &str, client: u8) -> Command {
     bind_by(address, client, Some(key(client)))
 }
 
@@ -31,7 +31,7 @@ fn command(hosts: Vec<HostChange>) -> Command {
 }
 
 impl Cluster {
-    fn change(&mut self, changes: Vec<HostChange>) {
+    pub(super) fn change(&mut self, changes: Vec<HostChange>) {
         self.done(A, command(changes));
     }
 

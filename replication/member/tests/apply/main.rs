@@ -13,6 +13,7 @@ use replication_member::{
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
+mod deletions;
 mod ends;
 mod hosts;
 mod import;

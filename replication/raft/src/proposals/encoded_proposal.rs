@@ -99,6 +99,7 @@ pub(crate) fn who_proposes(command: &Command) -> Proposes {
         | Command::Decline { .. }
         | Command::Reset { .. }
         | Command::Revoke { .. }
+        | Command::DeleteLease { .. }
         | Command::Vacate { .. }
         | Command::Resume { .. }
         | Command::Adopt(_)

@@ -394,6 +394,7 @@ fn named_after(log: &dyn LogStore, index: u64) -> Result<BTreeSet<LeaseKey>, Rep
                 | Command::Decline { address, .. }
                 | Command::Reset { address }
                 | Command::Revoke { address, .. }
+                | Command::DeleteLease { address, .. }
                 | Command::Vacate { address, .. } => named.extend([*address]),
                 Command::Expire { addresses } | Command::Free { addresses } => {
                     named.extend(addresses);

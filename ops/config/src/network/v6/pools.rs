@@ -2,7 +2,7 @@
 
 use super::{Placed, conditionals, lifetimes, listed, options, placed};
 use crate::network::layer::Layer;
-use crate::network::pools::classes_of;
+use crate::network::pools::{classes_of, id_of};
 use crate::value;
 use ops_config_file::Section;
 use replication_ledger::{AddressPool6, ClassFamily, PoolRules6, Prefix6, Range6};
@@ -55,6 +55,7 @@ fn range(text: &str) -> Result<Range6, String> {
 
 pub(super) fn take_rules(table: &mut Section<'_>, layer: &Layer<'_>) -> PoolRules6 {
     PoolRules6 {
+        id: id_of(table),
         classes: classes_of(table, layer, ClassFamily::Ipv6),
         options: options::read(table.section("options"), &layer.definitions),
         lifetimes: lifetimes::overrides(table.section("lease")),

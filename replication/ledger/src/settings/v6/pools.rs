@@ -6,6 +6,8 @@ use std::ops::RangeInclusive;
 /// The settings of one pool of either kind.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PoolRules6 {
+    /// The number by which the Kea API refers to the pool, if one is configured.
+    pub id: Option<u32>,
     /// The classes whose clients get a lease of the pool, as positions in
     /// [`crate::Settings::classes`]. Empty for all clients.
     pub classes: Vec<u16>,

@@ -45,6 +45,20 @@ fn a_vacated_address_is_probed_until_its_promise_would_have_ended() {
     assert_eq!(fixture.serve(&wants).map(|offer| offer.header.yiaddr), Ok(address));
 }
 
+// proves [AV-W1]
+#[test]
+fn the_next_device_on_a_reserved_port_gets_a_deleted_address_after_a_probe() {
+    let (mut fixture, reserved) = (fixture(), ip("10.0.0.202"));
+    let port = b"\x01\x06port-7";
+    fixture.serve(&Ask::selecting(1, OUR_ID, reserved).relay(port)).expect("a DHCPACK");
+    let cltt = replication_ledger::PastTime::at(fixture.now);
+    fixture.commit(1, Command::DeleteLease { address: at(reserved), client: client(1), cltt });
+    fixture.settle();
+    fixture.commit(1, Command::Free { addresses: vec![at(reserved)] });
+    let seen = fixture.see(&Ask::discover(2).relay(port));
+    assert!(matches!(seen, Seen::Probed(probe) if probe.address.ip == reserved));
+}
+
 /// Lets client 1 get the address of a port, and then one of the pool at another port.
 fn moved() -> (Fixture, Ipv4Addr, Ipv4Addr) {
     let (mut fixture, old) = (fixture(), ip("10.0.0.202"));
