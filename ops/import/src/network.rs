@@ -74,6 +74,8 @@ pub(crate) struct Subnet {
 pub(crate) struct Pool {
     pub(crate) first: Ipv4Addr,
     pub(crate) last: Ipv4Addr,
+    /// Kea's `pool-id`.
+    pub(crate) id: Option<u32>,
     pub(crate) place: FileLine,
     /// The classes whose clients get an address. Empty if all do.
     pub(crate) classes: Vec<String>,
@@ -309,8 +311,9 @@ impl Subnet {
     fn write(&self, writer: &mut SectionWriter<'_>) {
         let mut keys = vec![("prefix", json!(self.prefix.to_string()))];
         keys.extend(self.id.map(|id| ("id", json!(id))));
-        let plain =
-            |pool: &&Pool| pool.classes.is_empty() && pool.parameters == Parameters::default();
+        let plain = |pool: &&Pool| {
+            pool.id.is_none() && pool.classes.is_empty() && pool.parameters == Parameters::default()
+        };
         if let Some(network) = &self.network {
             keys.push(("network", json!(network)));
         }
@@ -333,6 +336,7 @@ impl Subnet {
         writer.cases("subnet.when", &self.parameters);
         for pool in self.pools.iter().filter(|pool| !plain(pool)) {
             let mut keys = vec![("range", json!(pool.range()))];
+            keys.extend(pool.id.map(|id| ("id", json!(id))));
             if !pool.classes.is_empty() {
                 keys.push(("classes", json!(pool.classes)));
             }
@@ -359,7 +363,7 @@ impl Pool {
     /// Returns a pool for all clients, without settings of its own.
     pub(crate) fn new(first: Ipv4Addr, last: Ipv4Addr, place: &FileLine) -> Pool {
         let (place, parameters) = (place.clone(), Parameters::default());
-        Pool { first, last, place, classes: Vec::new(), parameters }
+        Pool { first, last, id: None, place, classes: Vec::new(), parameters }
     }
 
     pub(crate) fn range(&self) -> String {

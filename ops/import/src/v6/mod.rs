@@ -79,6 +79,8 @@ pub(crate) struct Pool6 {
     pub(crate) length: Option<u8>,
     /// The number of the /64 in each prefix that is for the client's link (RFC 6603).
     pub(crate) link_subnet: Option<u64>,
+    /// Kea's `pool-id`.
+    pub(crate) id: Option<u32>,
     pub(crate) place: FileLine,
     /// The classes whose clients get a lease. Empty if all do.
     pub(crate) classes: Vec<String>,
@@ -165,7 +167,7 @@ impl Subnet6 {
 
     fn write(&self, writer: &mut SectionWriter<'_>) {
         let (plain, others): (Vec<_>, Vec<_>) =
-            self.pools.iter().partition(|pool| pool.rules().is_empty());
+            self.pools.iter().partition(|pool| pool.id.is_none() && pool.rules().is_empty());
         let interface_id = |id: &String| key_text(KeyKind::CircuitId, id.as_bytes());
         let mut keys = given([
             ("prefix", json!(self.prefix.to_string())),
@@ -180,7 +182,8 @@ impl Subnet6 {
         keys.extend(self.parameters.tables());
         writer.section("[[subnet6]]", &self.place, &keys);
         for pool in others {
-            let keys = [vec![("range", json!(pool.text()))], pool.rules()].concat();
+            let own = given([("range", json!(pool.text())), ("id", json!(pool.id))]);
+            let keys = [own, pool.rules()].concat();
             writer.section("[[subnet6.pool]]", &pool.place, &keys);
         }
         for host in &self.reservations {
@@ -193,7 +196,7 @@ impl Pool6 {
     /// Returns a pool for all clients, without settings of its own.
     pub(crate) fn new(range: Range6, length: Option<u8>, place: &FileLine) -> Pool6 {
         let (place, parameters) = (place.clone(), Parameters6::default());
-        Pool6 { range, length, link_subnet: None, place, classes: Vec::new(), parameters }
+        Pool6 { range, length, link_subnet: None, id: None, place, classes: Vec::new(), parameters }
     }
 
     /// Returns its range, as a prefix if it is one.

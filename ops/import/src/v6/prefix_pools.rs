@@ -31,7 +31,14 @@ pub(super) fn collect(subnets: &mut [Subnet6], report: &mut ImportReport) -> Vec
             let rival = own.iter().find_map(|part| overlapping(&parts, *part).next());
             let shape = |pool: &Pool6| (pool.range, pool.length, pool.link_subnet, pool.rules());
             match rival.map(|(_, position)| *position) {
-                Some(same) if shape(&kept[same].0) == shape(&pool) => uses.push((at, same)),
+                Some(same) if shape(&kept[same].0) == shape(&pool) => {
+                    if kept[same].0.id != pool.id {
+                        let advice = "Several subnets share this prefix pool, which can have only \
+                            one ID. The Kea API uses the `pool-id` from the first of them.";
+                        report.changed(&pool.place, &pool.text(), advice);
+                    }
+                    uses.push((at, same));
+                }
                 Some(_) => {
                     let advice = "This prefix pool overlaps another prefix pool, which is not \
                         allowed. To share the other pool, add its name to this subnet's \
@@ -121,6 +128,7 @@ impl PrefixPool {
             ("name", json!(self.name)),
             ("prefix", json!(self.prefix.to_string())),
             ("length", json!(self.length)),
+            ("id", json!(self.old.id)),
             ("exclude", self.exclude.keys().map(Prefix6::to_string).collect()),
             ("link_subnet", json!(self.old.link_subnet)),
         ]);

@@ -111,7 +111,6 @@ pub(super) const RULES: &[Rule] = &[
          is inexpensive.",
     ),
     unneeded("store-extended-info", "Leasehold always stores the relay agent information."),
-    unneeded("pool-id", "Leasehold identifies pools by address range."),
     unneeded(
         "reservations-out-of-pool",
         "Leasehold allows reserved addresses both inside and outside pools.",

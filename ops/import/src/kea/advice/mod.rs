@@ -72,8 +72,9 @@ pub(super) fn hook(name: &str) -> &'static Rule {
 }
 
 const CONTROL_API: &str = "Tools that use Kea's control API need `[admin.kea]` with a `listen` \
-    address in member.toml. They connect over HTTP, with a token from `leasehold token new` as \
-    the password. Check that docs/reference/kea-api.md lists the commands that they send.";
+    address and `version = \"3.2\"` in member.toml. They connect over HTTP, not a Unix socket, with \
+    a token from `leasehold token new` as the password. Check that docs/reference/kea-api.md lists \
+    the commands that they send.";
 const METRICS: &str = "Metrics are available at `/metrics`.";
 const LIMITS: &str = "To limit the number of leases, set `addresses`, `addresses6` or `prefixes` \
     in a [[class]]. To limit request rates, set `rates` in a subnet's `clients` section.";

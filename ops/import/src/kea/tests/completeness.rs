@@ -102,6 +102,7 @@ fn the_syntax_of_kea_3_is_translated() {
             "key = \"campus\"",
             "--exec PROGRAM --style kea --cursor FILE",
             "[admin.kea]",
+            "`version = \"3.2\"`",
             "!hooks-libraries",
             "!no equivalent",
             "!is invalid",

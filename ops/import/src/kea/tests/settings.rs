@@ -26,6 +26,20 @@ fn hook(name: &str, parameters: &str) -> String {
 }
 
 #[test]
+fn pools_of_all_kinds_keep_their_ids() {
+    let pool4 = r#""pools": [{"pool": "10.0.1.1-10.0.1.9", "pool-id": 7}]"#;
+    check(&site(4, "", [pool4, ""]), &["range = \"10.0.1.1-10.0.1.9\"\nid = 7\n", "!pool-id"]);
+    let pool6 = r#""pools": [{"pool": "fd00:1::/112", "pool-id": 8}]"#;
+    check(&site(6, "", [pool6, ""]), &["range = \"fd00:1::/112\"\nid = 8\n", "!pool-id"]);
+    let shared = |id: u8| {
+        let prefix = r#""prefix": "fd02::", "prefix-len": 40, "delegated-len": 48"#;
+        format!(r#""pd-pools": [{{{prefix}, "pool-id": {id}}}]"#)
+    };
+    check(&site(6, "", [&shared(9), &shared(9)]), &["length = 48\nid = 9\n", "!only one ID"]);
+    check(&site(6, "", [&shared(9), &shared(5)]), &["length = 48\nid = 9\n", "only one ID"]);
+}
+
+#[test]
 fn the_early_lookup_activates_global_reservations() {
     for family in [4, 6] {
         let hosts = format!(r#""reservations": [{{{MAC}, "client-classes": ["DROP"]}}]"#);

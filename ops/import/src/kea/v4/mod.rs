@@ -113,7 +113,12 @@ impl Importer<'_> {
         for (object, (first, last), classes) in self.pools(level, "pools", range) {
             self.use_pool_classes(level, object, (position, Some(subnet.pools.len())));
             let parameters = self.parameters4(object, &level.scope);
-            subnet.pools.push(Pool { classes, parameters, ..Pool::new(first, last, object.place) });
+            subnet.pools.push(Pool {
+                id: object.parse("pool-id"),
+                classes,
+                parameters,
+                ..Pool::new(first, last, object.place)
+            });
         }
         self.guard_reservations(old, link);
         old.reservations.iter().for_each(|host| self.subnet_host4(*host, level, &mut subnet));

@@ -39,6 +39,7 @@ impl Importer<'_> {
         for (object, (range, length), classes) in pools.into_iter().flatten() {
             self.use_pool_classes(level, object, (position, Some(subnet.pools.len())));
             subnet.pools.push(Pool6 {
+                id: object.parse("pool-id"),
                 classes,
                 link_subnet: length.and_then(|length| self.link_subnet(object, length)),
                 parameters: self.parameters6(object),
