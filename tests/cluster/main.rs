@@ -28,6 +28,7 @@ mod hosts;
 mod incomplete_data;
 mod ipv6;
 mod ipv6_only;
+mod kea_rebuild;
 mod kerberos;
 mod key_limits;
 mod kill_loop;

@@ -16,6 +16,7 @@ mod host_dry_run;
 mod host_entry;
 mod hosts;
 mod hosts6;
+mod kea;
 pub mod labels;
 pub mod limits;
 mod log_filter;
@@ -37,6 +38,7 @@ pub use ca_names::{CaNames, ca_name};
 pub use host_dry_run::HostDryRun;
 pub use host_entry::{HostBoot, HostEntry, HostEntry6};
 pub use hosts::{HostReader, changed_host, host, host_entry, host_keys, limit_to_own_subnet};
+pub use kea::{KeaConfig, KeaVersion};
 pub use log_filter::LogFilter;
 pub use member::{
     AdminConfig, Dhcp6Config, DhcpConfig, LeasequeryConfig, LogConfig, LogFormat, MemberConfig,

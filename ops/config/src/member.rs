@@ -2,6 +2,7 @@
 
 use super::bootstrap::{self, BootstrapConfig};
 use super::ca_names::{CaNames, ca_name};
+use super::kea::{self, KeaConfig};
 use super::member_overrides::MemberOverrides;
 use super::network::clients;
 use super::oidc::{self, OidcConfig};
@@ -143,8 +144,8 @@ pub struct AdminConfig {
     pub ca_names: CaNames,
     /// Single sign-on to the console.
     pub oidc: Option<OidcConfig>,
-    /// The address of the Kea API, if it is enabled.
-    pub kea_listen: Option<SocketAddr>,
+    /// The Kea API, if it is enabled.
+    pub kea: Option<KeaConfig>,
 }
 
 impl AdminConfig {
@@ -161,7 +162,7 @@ impl AdminConfig {
 
     /// Returns the addresses of the admin API and of the Kea API, each after its key.
     pub fn listeners(&self) -> impl Iterator<Item = (&'static str, SocketAddr)> + use<> {
-        let kea = self.kea_listen.map(|listen| ("admin.kea.listen", listen));
+        let kea = self.kea.map(|kea| ("admin.kea.listen", kea.listen));
         [("admin.listen", self.listen)].into_iter().chain(kea)
     }
 }
@@ -311,7 +312,7 @@ fn read(mut root: Section<'_>, base: &Path) -> Option<MemberConfig> {
             tls: None,
             ca_names: CaNames::default(),
             oidc: None,
-            kea_listen: None,
+            kea: None,
         }),
     };
     let of_requestors = leasequery.iter().flat_map(|it| &it.listen_tcp).copied();
@@ -607,9 +608,8 @@ fn read_admin(
     let ca_names = section.take("ca_names").map(|item| item.parse_each(ca_name));
     let ca_names = CaNames::of(ca_names.unwrap_or_default());
     let oidc = section.section("oidc").and_then(|section| oidc::read(section, base));
-    let kea_listen = section.section("kea").and_then(read_kea);
-    let admin =
-        listen.map(|listen| AdminConfig { listen, token_file, tls, ca_names, oidc, kea_listen });
+    let kea = section.section("kea").and_then(kea::read);
+    let admin = listen.map(|listen| AdminConfig { listen, token_file, tls, ca_names, oidc, kea });
     if let Some(admin @ AdminConfig { tls: None, .. }) = &admin
         && let Some((_, listen)) = admin.listeners().find(|(_, at)| admin.uses_tls_at(*at))
         && has_own_authority
@@ -622,12 +622,6 @@ fn read_admin(
     }
     section.finish();
     admin
-}
-
-fn read_kea(mut section: Section<'_>) -> Option<SocketAddr> {
-    let listen = section.need("listen", "add a setting such as listen = \"127.0.0.1:8000\"");
-    section.finish();
-    listen?.parse(value::socket)
 }
 
 /// Reads the paths of certificate files. An empty table counts as a missing one. `authority` is the

@@ -67,10 +67,13 @@ mod tests {
             ("DHCP__SERVER_ID", "192.0.2.2"),
             ("PEER__LISTEN", "[2001:db8::2]:6747"),
             ("LOG__LEASES", "true"),
+            ("ADMIN__KEA__LISTEN", "127.0.0.1:8000"),
+            ("ADMIN__KEA__VERSION", "3.2"),
             ("SERVICE_HOST", "is no override"),
         ];
         let expected = "member = { id = 7, name = \"it's \\\\b\", data_dir = \"/e\" }\n\
             dhcp = { listen = [\"192.0.2.2:67\"], server_id = \"192.0.2.2\" }\n\
+            admin.kea = { listen = \"127.0.0.1:8000\", version = \"3.2\" }\n\
             peer.listen = \"[2001:db8::2]:6747\"\nlog.leases = true";
         for text in [FILE, ""] {
             assert_eq!(read(text, &variables), Ok(member("m.toml", expected).unwrap()));

@@ -484,12 +484,14 @@ fn addresses_that_cannot_be_bound_together_are_refused() {
 fn the_kea_api_needs_its_own_port_and_a_certificate_beyond_loopback() {
     let read = |more: &str| {
         let start = "member = { data_dir = 'd', role = 'witness' }\npeer.listen = '127.0.0.1:1'";
-        crate::member("m.toml", &format!("{start}\n{more}")).map(|it| it.admin.kea_listen)
+        crate::member("m.toml", &format!("{start}\n{more}")).map(|config| config.admin.kea)
     };
     assert_eq!(read("").ok(), Some(None));
     let own_ca = "peer.tls = { certificate = 'c', key = 'k', ca = 'a' }";
     for (more, expected) in [
         ("[admin.kea]", "admin.kea.listen"),
+        ("admin.kea = { listen = '127.0.0.1:2', version = '3.0' }", "use \"3.2\" or \"2.2\""),
+        ("admin.kea = { listen = '127.0.0.1:2', default_service = 'dhcp6' }", "version = \"3.2\""),
         ("admin.kea.listen = '0.0.0.0:6780'", "in use by `admin.listen`"),
         (&format!("{own_ca}\nadmin.kea.listen = '192.0.2.1:8000'"), "TLS is required"),
     ] {

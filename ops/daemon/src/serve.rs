@@ -111,7 +111,7 @@ pub async fn serve(
     let admin_places = descriptors::reserve();
     let admin = ReservedPort::bind(config.admin.listen).map_err(admin_port(&config))?;
     let kea_socket =
-        config.admin.kea_listen.map(|at| open_kea_port(at, admin_runtime)).transpose()?;
+        config.admin.kea.map(|kea| open_kea_port(kea.listen, admin_runtime)).transpose()?;
     let admin_tls = config.admin.tls.as_ref().map(pem::admin_server).transpose()?;
     let bootstrap = Bootstrap::of(&config)?;
     let listeners = dhcp::bind(&config)?;

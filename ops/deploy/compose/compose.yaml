@@ -31,6 +31,7 @@ x-server-settings: &server-settings
   LEASEHOLD_BOOTSTRAP__NETWORK: /etc/leasehold/network.toml
   # For the Kea API:
   # LEASEHOLD_ADMIN__KEA__LISTEN: 0.0.0.0:8000
+  # LEASEHOLD_ADMIN__KEA__VERSION: "3.2"
 
 services:
   dhcp-a:

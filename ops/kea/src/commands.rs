@@ -3,9 +3,9 @@
 use crate::arguments::Arguments;
 use crate::reservations::{changes, queries};
 use crate::{Reply, Request, Result, Server, Service, configuration, leases, statistics, status};
-use ops_config::HostEntry;
 use ops_config::edit::Family;
-use replication_ledger::{LedgerView, SubnetIds};
+use ops_config::{HostEntry, KeaVersion};
+use replication_ledger::{Binding, LedgerView, SubnetIds};
 use serde_json::{Value, json};
 
 /// What a command leads to.
@@ -28,15 +28,8 @@ pub enum Change {
     },
     /// Removes a host.
     RemoveHost(Box<HostEntry>),
-    /// Releases a lease.
-    Release {
-        /// Its family.
-        family: Family,
-        /// Its address or prefix.
-        ip: String,
-        /// The name of its VPN.
-        vpn: Option<String>,
-    },
+    /// Deletes a lease, or ends the quarantine of a declined address.
+    DeleteLease(Box<Binding>),
 }
 
 impl Change {
@@ -45,7 +38,8 @@ impl Change {
         let mut text = match self {
             Change::SetHost { verb, .. } => format!("Host {verb}."),
             Change::RemoveHost(_) => "Host deleted.".to_owned(),
-            Change::Release { family, .. } => format!("IPv{} lease deleted.", family.pick(4, 6)),
+            Change::DeleteLease(lease) if lease.is_ipv4() => "IPv4 lease deleted.".to_owned(),
+            Change::DeleteLease(_) => "IPv6 lease deleted.".to_owned(),
         };
         text.extend(warnings.iter().map(|warning| format!(" Warning: {warning}.")));
         Reply::success(&text, Value::Null)
@@ -57,6 +51,8 @@ pub(crate) struct Call<S> {
     pub(crate) server: S,
     pub(crate) family: Family,
     pub(crate) arguments: Arguments,
+    /// True if the request may also be meant for the control agent.
+    pub(crate) is_unnamed: bool,
 }
 
 impl<S> Call<S> {
@@ -79,13 +75,15 @@ fn table<S: Server>(family: Family) -> impl Iterator<Item = (String, Handler<S>)
     use Handler::{Read, Write};
     let rows = [
         ("config-get", Read(configuration::get)),
+        ("config-hash-get", Read(configuration::get_hash)),
+        ("config-write", Read(configuration::write)),
         ("leaseN-del", Write(leases::delete)),
         ("leaseN-get", Read(leases::get)),
         ("leaseN-get-all", Read(leases::get_all)),
         ("lease4-get-by-client-id", Read(|call| leases::get_by_client(call, "client-id"))),
         ("lease6-get-by-duid", Read(|call| leases::get_by_client(call, "duid"))),
         ("leaseN-get-by-hostname", Read(leases::get_by_hostname)),
-        ("lease4-get-by-hw-address", Read(|call| leases::get_by_client(call, "hw-address"))),
+        ("leaseN-get-by-hw-address", Read(|call| leases::get_by_client(call, "hw-address"))),
         ("leaseN-get-by-state", Read(leases::get_by_state)),
         ("leaseN-get-page", Read(leases::get_page)),
         ("networkN-get", Read(configuration::get_network)),
@@ -102,6 +100,7 @@ fn table<S: Server>(family: Family) -> impl Iterator<Item = (String, Handler<S>)
         ("stat-leaseN-get", Read(statistics::get_leases)),
         ("statistic-get", Read(statistics::get)),
         ("statistic-get-all", Read(statistics::get_all)),
+        ("statistic-global-get-all", Read(statistics::get_global)),
         ("subnetN-get", Read(configuration::get_subnet)),
         ("subnetN-list", Read(configuration::list_subnets)),
     ];
@@ -125,7 +124,8 @@ pub fn is_change<S: Server>(command: &str) -> bool {
 /// The text of a reply with result 1.
 pub fn answer<S: Server>(server: &S, request: &Request, service: &Service) -> Result<Answer> {
     let family = match service {
-        Service::Agent => None,
+        Service::Unnamed if server.version() == KeaVersion::V2_2 => None,
+        Service::Unnamed => Some(family_in(&request.command).unwrap_or(server.default_service())),
         Service::Dhcp(family) => Some(*family),
         Service::Other(name) => {
             return Err(format!("forwarding socket is not configured for the server type {name}"));
@@ -134,19 +134,32 @@ pub fn answer<S: Server>(server: &S, request: &Request, service: &Service) -> Re
     let reply = match (&request.command[..], family) {
         ("list-commands", _) => list::<S>(family),
         ("status-get", _) => status::get(server, family),
-        ("version-get", _) => status::version(),
-        ("config-get", None) => status::agent_configuration(server),
+        ("version-get", _) => status::version(server.version()),
+        ("config-get", None) => {
+            Reply::success("", json!({ status::AGENT: status::agent_configuration(server) }))
+        }
         (command, _) => {
             return match family.and_then(|family| Some((family, handler(command, family)?))) {
                 Some((family, handler)) => {
-                    let (server, arguments) = (server.clone(), request.arguments.clone());
-                    run(handler, Call { server, family, arguments })
+                    let call = Call {
+                        server: server.clone(),
+                        family,
+                        arguments: request.arguments.clone(),
+                        is_unnamed: *service == Service::Unnamed,
+                    };
+                    run(handler, call)
                 }
                 None => Ok(Answer::Reply(unsupported::<S>(command))),
             };
         }
     };
     request.arguments.finish().map(|()| Answer::Reply(reply))
+}
+
+/// Returns the family that is part of a command's name. The arguments are never consulted: a tool
+/// could then add an IPv6 reservation, but would delete the IPv4 one with the same MAC address.
+fn family_in(command: &str) -> Option<Family> {
+    Family::ALL.into_iter().find(|family| command.contains(family.pick('4', '6')))
 }
 
 fn run<S: Server>(handler: Handler<S>, mut call: Call<S>) -> Result<Answer> {

@@ -1,16 +1,21 @@
-//! `config-get`, and the commands that read subnets and shared networks.
+//! The `config-*` commands, and those that read subnets and shared networks.
 //!
 //! Only the fields that are named here are copied from the settings, so no secret can appear.
 
 use crate::commands::Call;
 use crate::options::show::{option_data4, option_data6};
+use crate::pools::{self, Pool};
+use crate::reply::plain_hex;
 use crate::reservations::{self, boot_fields};
 use crate::subnets::AnySubnet;
-use crate::{Reply, Result, Server};
+use crate::{Reply, Result, Server, options, status};
 use ops_config::edit::Family;
-use ops_config::{value, vpn_text};
-use replication_ledger::{Globals, HostScope, LedgerView, Subnet, Subnet6};
+use ops_config::{KeaVersion, value, vpn_text};
+use replication_ledger::{
+    Globals, HostScope, LedgerView, OptionValue, OptionValue6, Subnet, Subnet6,
+};
 use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Some clients refuse to send a command unless its library is listed.
@@ -20,6 +25,7 @@ const HOOKS: [&str; 4] = ["lease_cmds", "stat_cmds", "host_cmds", "subnet_cmds"]
 struct Configuration {
     globals: Globals,
     family: Family,
+    version: KeaVersion,
 }
 
 impl Configuration {
@@ -32,7 +38,7 @@ impl Configuration {
                 ..Globals::default()
             }
         });
-        Configuration { globals, family: call.family }
+        Configuration { globals, family: call.family, version: call.server.version() }
     }
 
     /// Returns the subnets by ID, each with its shared network. A network that only pairs one
@@ -74,13 +80,14 @@ impl Configuration {
 
     fn subnet(&self, subnet: AnySubnet<'_>) -> Value {
         let (mut shown, description) = match subnet {
-            AnySubnet::V4(subnet) => (subnet4(subnet), &subnet.description),
-            AnySubnet::V6(subnet) => (subnet6(subnet, &self.globals), &subnet.description),
+            AnySubnet::V4(subnet) => (self.subnet4(subnet), &subnet.description),
+            AnySubnet::V6(subnet) => (self.subnet6(subnet), &subnet.description),
         };
         shown["id"] = subnet.id(&self.globals).into();
         shown["subnet"] = subnet.prefix().to_string().into();
         let reservations = reservations::configured(subnet, &self.globals, None);
-        shown["reservations"] = reservations.iter().map(|it| it.fields()).collect();
+        shown["reservations"] =
+            reservations.iter().map(|reservation| reservation.fields(self.version)).collect();
         let vpn = vpn_text(subnet.vpn());
         for (key, text) in
             [("name", &description.name), ("comment", &description.note), ("vpn", &vpn)]
@@ -91,73 +98,128 @@ impl Configuration {
         }
         shown
     }
-}
 
-fn subnet4(subnet: &Subnet) -> Value {
-    let pools = subnet.pools.iter().map(|pool| {
-        let options = subnet.pool_rules_of(pool.first).map_or(&[][..], |rules| &rules.options);
-        json!({ "pool": pool.to_string(), "option-data": option_data4(options) })
-    });
-    let mut shown = json!({
-        "pools": Value::from_iter(pools),
-        "option-data": option_data4(&subnet.options),
-        "relay": { "ip-addresses": subnet.relays },
-        "valid-lifetime": subnet.lease.default_seconds,
-        "min-valid-lifetime": subnet.lease.min_seconds,
-        "max-valid-lifetime": subnet.lease.max_seconds,
-    });
-    for (key, text) in boot_fields(&subnet.boot) {
-        if !matches!(&text[..], "" | "0.0.0.0") {
-            shown[key] = text.into();
-        }
+    fn options4(&self, options: &[OptionValue]) -> Value {
+        options::shown(&option_data4(options), self.version)
     }
-    shown
+
+    fn options6(&self, options: &[OptionValue6]) -> Value {
+        options::shown(&option_data6(options), self.version)
+    }
+
+    /// Adds its ID to each pool. Both lists have the order of the settings.
+    fn with_ids(&self, shown: impl Iterator<Item = Value>, pools: Vec<Pool>) -> Value {
+        let numbered = shown.zip(pools).map(|(mut shown, pool)| {
+            if self.version == KeaVersion::V3_2 {
+                shown["pool-id"] = pool.id.into();
+            }
+            shown
+        });
+        numbered.collect()
+    }
+
+    fn subnet4(&self, subnet: &Subnet) -> Value {
+        let pools = subnet.pools.iter().map(|pool| {
+            let options = subnet.pool_rules_of(pool.first).map_or(&[][..], |rules| &rules.options);
+            json!({ "pool": pool.to_string(), "option-data": self.options4(options) })
+        });
+        let mut shown = json!({
+            "pools": self.with_ids(pools, pools::address_pools(AnySubnet::V4(subnet))),
+            "option-data": self.options4(&subnet.options),
+            "relay": { "ip-addresses": subnet.relays },
+            "valid-lifetime": subnet.lease.default_seconds,
+            "min-valid-lifetime": subnet.lease.min_seconds,
+            "max-valid-lifetime": subnet.lease.max_seconds,
+        });
+        for (key, text) in boot_fields(&subnet.boot) {
+            if !matches!(&text[..], "" | "0.0.0.0") {
+                shown[key] = text.into();
+            }
+        }
+        shown
+    }
+
+    fn subnet6(&self, subnet: &Subnet6) -> Value {
+        let pools = subnet.pools.iter().map(|pool| {
+            let range = format!("{}-{}", pool.range.first, pool.range.last);
+            json!({ "pool": range, "option-data": self.options6(&pool.rules.options) })
+        });
+        let prefix_pools = self.globals.settings.ipv6.prefix_pools_of(subnet).map(|pool| {
+            json!({
+                "prefix": pool.prefix.address,
+                "prefix-len": pool.prefix.len,
+                "delegated-len": pool.length,
+                "option-data": self.options6(&pool.rules.options),
+            })
+        });
+        let any = AnySubnet::V6(subnet);
+        json!({
+            "pools": self.with_ids(pools, pools::address_pools(any)),
+            "pd-pools": self.with_ids(prefix_pools, pools::prefix_pools(any, &self.globals)),
+            "option-data": self.options6(&subnet.options),
+            "relay": { "ip-addresses": subnet.relays },
+            "preferred-lifetime": subnet.lifetimes.preferred_seconds,
+            "valid-lifetime": subnet.lifetimes.valid_seconds,
+        })
+    }
+
+    /// Returns the object `Dhcp4` or `Dhcp6`.
+    fn whole(&self) -> Value {
+        let family = self.family;
+        let settings = &self.globals.settings;
+        let classes = (settings.classes.iter())
+            .filter(|class| family.pick(class.family.has_ipv4(), class.family.has_ipv6()));
+        let global = json!({
+            "hooks-libraries": HOOKS.map(|name| json!({ "library": format!("libdhcp_{name}.so") })),
+            "host-reservation-identifiers": reservations::identifier::writable_kinds(family, settings),
+            "option-data": family.pick(self.options4(&settings.options), self.options6(&settings.ipv6.options)),
+            "client-classes": Value::from_iter(classes.map(|class| json!({ "name": class.name }))),
+            "reservations-global": true,
+            "reservations-in-subnet": true,
+            "reservations-out-of-pool": false,
+        });
+        let mut networks = self.by_network();
+        let mut global = self.with_subnets(global, &networks.remove(&None).unwrap_or_default());
+        global["shared-networks"] =
+            networks.iter().map(|(name, subnets)| self.network(*name, subnets)).collect();
+        global
+    }
 }
 
-fn subnet6(subnet: &Subnet6, globals: &Globals) -> Value {
-    let pools = subnet.pools.iter().map(|pool| {
-        let range = format!("{}-{}", pool.range.first, pool.range.last);
-        json!({ "pool": range, "option-data": option_data6(&pool.rules.options) })
-    });
-    let prefix_pools = globals.settings.ipv6.prefix_pools_of(subnet).map(|pool| {
-        json!({
-            "prefix": pool.prefix.address,
-            "prefix-len": pool.prefix.len,
-            "delegated-len": pool.length,
-            "option-data": option_data6(&pool.rules.options),
-        })
-    });
-    json!({
-        "pools": Value::from_iter(pools),
-        "pd-pools": Value::from_iter(prefix_pools),
-        "option-data": option_data6(&subnet.options),
-        "relay": { "ip-addresses": subnet.relays },
-        "preferred-lifetime": subnet.lifetimes.preferred_seconds,
-        "valid-lifetime": subnet.lifetimes.valid_seconds,
-    })
+/// Only what `config-get` shows is hashed, so the hash reveals nothing about secrets.
+fn hash(configuration: &Value) -> String {
+    plain_hex(&Sha256::digest(configuration.to_string()))
 }
 
 pub(crate) fn get(call: &mut Call<impl Server>) -> Result<Reply> {
-    let (configuration, family) = (Configuration::of(call), call.family);
-    let (settings, mut networks) = (&configuration.globals.settings, configuration.by_network());
-    let classes = settings
-        .classes
-        .iter()
-        .filter(|it| family.pick(it.family.has_ipv4(), it.family.has_ipv6()));
-    let global = json!({
-        "hooks-libraries": HOOKS.map(|name| json!({ "library": format!("libdhcp_{name}.so") })),
-        "host-reservation-identifiers": reservations::identifier::writable_kinds(family, settings),
-        "option-data": family.pick(option_data4(&settings.options), option_data6(&settings.ipv6.options)),
-        "client-classes": Value::from_iter(classes.map(|class| json!({ "name": class.name }))),
-        "reservations-global": true,
-        "reservations-in-subnet": true,
-        "reservations-out-of-pool": false,
-    });
-    let mut global =
-        configuration.with_subnets(global, &networks.remove(&None).unwrap_or_default());
-    global["shared-networks"] =
-        networks.iter().map(|(name, it)| configuration.network(*name, it)).collect();
-    Ok(Reply::success("", Value::from_iter([(family.pick("Dhcp4", "Dhcp6"), global)])))
+    let whole = Configuration::of(call).whole();
+    let mut arguments = json!({});
+    if call.server.version() == KeaVersion::V3_2 {
+        arguments["hash"] = hash(&whole).into();
+    }
+    // Tools that were written for the control agent look up its services first.
+    if call.is_unnamed {
+        arguments[status::AGENT] = status::agent_configuration(&call.server);
+    }
+    arguments[call.family.pick("Dhcp4", "Dhcp6")] = whole;
+    Ok(Reply::success("", arguments))
+}
+
+pub(crate) fn get_hash(call: &mut Call<impl Server>) -> Result<Reply> {
+    Ok(Reply::success("", json!({ "hash": hash(&Configuration::of(call).whole()) })))
+}
+
+/// Tools send this after each change. With a file name, they may be relying on it as a backup.
+pub(crate) fn write(call: &mut Call<impl Server>) -> Result<Reply> {
+    if call.arguments.text("filename")?.is_some() {
+        return Err(
+            "Leasehold saves each change immediately, and cannot write a Kea configuration \
+                    file; remove 'filename', or use `leasehold cluster backup`"
+                .to_owned(),
+        );
+    }
+    let text = "All changes are already saved; no file was written.";
+    Ok(Reply::success(text, json!({ "filename": "", "size": 0 })))
 }
 
 pub(crate) fn list_subnets(call: &mut Call<impl Server>) -> Result<Reply> {
@@ -197,7 +259,13 @@ pub(crate) fn get_subnet(call: &mut Call<impl Server>) -> Result<Reply> {
     let (globals, mut found) = (&configuration.globals, configuration.subnets());
     found.retain(|(it, _)| Some(it.id(globals)) == id || Some(it.prefix()) == prefix);
     let (subnet, network) = match found[..] {
-        [] => return Ok(Reply::not_found("No such subnet found")),
+        [] => {
+            let wanted = match prefix {
+                Some(prefix) => format!("{prefix} subnet"),
+                None => format!("subnet with id {}", id.unwrap_or_default()),
+            };
+            return Ok(Reply::not_found(&format!("No {wanted} found")));
+        }
         [one] => one,
         _ => return Err("several VPNs have this subnet; specify 'id' instead".to_owned()),
     };

@@ -1,8 +1,8 @@
 //! A server in memory, for tests and fuzzing.
 
 use crate::{Answer, Caches, Change, LeaseCount, Reply, Request, Server, Status};
-use ops_config::HostEntry;
 use ops_config::edit::Family;
+use ops_config::{HostEntry, KeaVersion};
 use replication_ledger::{
     Batch, Command, HostChange, LedgerView, LogTime, MemberId, Outcome, Proposal, ReferenceTable,
     ReplacedHost, Role, Salt, Session, SubnetIds, Timestamp, Version, apply,
@@ -45,6 +45,8 @@ pub(crate) struct Fixture {
     /// How often the ledger was locked for reading.
     pub(crate) reads: Arc<AtomicU64>,
     pub(crate) elapsed_seconds: u64,
+    pub(crate) version: KeaVersion,
+    pub(crate) counts: Vec<LeaseCount>,
 }
 
 impl Fixture {
@@ -58,7 +60,7 @@ impl Fixture {
         Fixture::with_network(&format!("{keys}{NETWORK}"), Version(9))
     }
 
-    fn with_network(text: &str, version: Version) -> Fixture {
+    pub(crate) fn with_network(text: &str, version: Version) -> Fixture {
         let (fixture, member) = (Fixture::default(), MemberId(1));
         let mut settings =
             Box::new(ops_config::network("network.toml", text).expect("it is valid"));
@@ -114,7 +116,6 @@ impl Fixture {
         self.commit(Command::ChangeHosts { change: Box::default(), hosts })
     }
 
-    /// Commits changes of hosts. Leases are released only by the daemon.
     fn complete(&self, answer: Answer) -> crate::Result<Reply> {
         let change = match answer {
             Answer::Reply(reply) => return Ok(reply),
@@ -123,7 +124,11 @@ impl Fixture {
         match &change {
             Change::SetHost { host, .. } => self.set_host(&host.name, Some(host))?,
             Change::RemoveHost(host) => self.set_host(&host.name, None)?,
-            Change::Release { .. } => {}
+            Change::DeleteLease(lease) => self.commit(Command::DeleteLease {
+                address: lease.address,
+                client: lease.client.clone(),
+                cltt: lease.cltt,
+            })?,
         }
         Ok(change.reply(&[]))
     }
@@ -150,6 +155,14 @@ impl Server for Fixture {
         &self.caches
     }
 
+    fn version(&self) -> KeaVersion {
+        self.version
+    }
+
+    fn default_service(&self) -> Family {
+        Family::Ipv4
+    }
+
     fn now(&self) -> Timestamp {
         Timestamp(NOW.0 + 1000 * self.elapsed_seconds)
     }
@@ -163,7 +176,7 @@ impl Server for Fixture {
     }
 
     fn lease_counts(&self, _: Family) -> Vec<LeaseCount> {
-        Vec::new()
+        self.counts.clone()
     }
 
     fn metrics(&self) -> String {

@@ -1,6 +1,7 @@
 //! The fuzz target of this crate.
 
 use crate::fixture::Fixture;
+use ops_config::KeaVersion;
 use serde::de::IgnoredAny;
 use serde_json::json;
 
@@ -13,7 +14,8 @@ pub const TARGETS: &[Target] = &[("kea_command", kea_command)];
 /// Any command gets JSON replies, and whatever it has stored can be listed.
 fn kea_command(octets: &[u8]) -> bool {
     let Ok(command) = serde_json::from_slice(octets) else { return false };
-    let fixture = Fixture::configured();
+    let mut fixture = Fixture::configured();
+    fixture.version = KeaVersion::V3_2;
     let listing = json!({
         "command": "reservation-get-page", "service": ["dhcp4", "dhcp6"], "arguments": { "limit": 9 }
     });

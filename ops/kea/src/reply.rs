@@ -2,7 +2,7 @@
 
 use crate::limits::BATCH_LEN;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::iter::{from_fn, once};
 
 const SUCCESS: u8 = 0;
@@ -16,16 +16,25 @@ pub type Pieces = Box<dyn Iterator<Item = String> + Send>;
 /// The reply of one service.
 pub struct Reply(Pieces);
 
+#[derive(Serialize)]
+struct Envelope<'a, A> {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    arguments: Option<A>,
+    result: u8,
+    #[serde(skip_serializing_if = "str::is_empty")]
+    text: &'a str,
+}
+
 impl Reply {
     fn new(result: u8, text: &str, arguments: Value) -> Reply {
-        let mut reply = json!({ "result": result });
-        if !text.is_empty() {
-            reply["text"] = text.into();
+        Reply::encode(result, text, Some(arguments).filter(|arguments| !arguments.is_null()))
+    }
+
+    fn encode(result: u8, text: &str, arguments: Option<impl Serialize>) -> Reply {
+        match serde_json::to_string(&Envelope { arguments, result, text }) {
+            Ok(reply) => Reply(Box::new(once(reply))),
+            Err(error) => Reply::error(&format!("cannot encode the reply: {error}")),
         }
-        if !arguments.is_null() {
-            reply["arguments"] = arguments;
-        }
-        Reply(Box::new(once(reply.to_string())))
     }
 
     /// Result 1.
@@ -43,6 +52,11 @@ impl Reply {
 
     pub(crate) fn success(text: &str, arguments: Value) -> Reply {
         Reply::new(SUCCESS, text, arguments)
+    }
+
+    /// Like [`Reply::success`], for arguments with integers that are too large for a [`Value`].
+    pub(crate) fn serialized(text: &str, arguments: impl Serialize) -> Reply {
+        Reply::encode(SUCCESS, text, Some(arguments))
     }
 
     /// Result 0, or result 3 if `count` is zero.

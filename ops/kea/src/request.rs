@@ -9,8 +9,8 @@ use serde_json::Value;
 /// The Kea daemon that a command is addressed to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Service {
-    /// The control agent itself.
-    Agent,
+    /// None is named. Kea 2.2's control agent answers such a request itself.
+    Unnamed,
     /// `dhcp4` or `dhcp6`.
     Dhcp(Family),
     /// One that is not available at this URL.
@@ -47,7 +47,7 @@ impl Request {
             family.map_or(Service::Other(name), Service::Dhcp)
         };
         let services = match names.is_empty() {
-            true => vec![path.map_or(Service::Agent, Service::Dhcp)],
+            true => vec![path.map_or(Service::Unnamed, Service::Dhcp)],
             false => names.into_iter().map(service).collect(),
         };
         Ok(Request { command, services, arguments })

@@ -1,6 +1,7 @@
 //! What the commands need to know about the member.
 
 use crate::Caches;
+use ops_config::KeaVersion;
 use ops_config::edit::Family;
 use replication_ledger::{LedgerView, Prefix6, Timestamp, VpnNumber};
 use std::net::IpAddr;
@@ -15,6 +16,12 @@ pub trait Server: Clone + Send + 'static {
 
     /// The caches, which all clones share.
     fn caches(&self) -> &Caches;
+
+    /// The release of Kea that the replies follow.
+    fn version(&self) -> KeaVersion;
+
+    /// The family for a request to Kea 3.2 that names none.
+    fn default_service(&self) -> Family;
 
     /// The time of day.
     fn now(&self) -> Timestamp;
@@ -44,7 +51,7 @@ pub struct Status {
 }
 
 /// The size of a group of leases.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub struct LeaseCount {
     /// Their VPN.
     pub vpn: VpnNumber,
@@ -54,6 +61,19 @@ pub struct LeaseCount {
     pub is_prefix: bool,
     /// Their prefix pool.
     pub prefix_pool: Option<Prefix6>,
+    /// The number of active leases.
+    pub active: u64,
+    /// The number of declined addresses.
+    pub declined: u64,
+    /// Those of the leases that are in address pools.
+    pub address_pools: Vec<PoolCount>,
+}
+
+/// The number of leases in an address pool.
+#[derive(Clone, Copy, Debug)]
+pub struct PoolCount {
+    /// The first address of the pool.
+    pub first: IpAddr,
     /// The number of active leases.
     pub active: u64,
     /// The number of declined addresses.

@@ -1,12 +1,11 @@
-//! Lease counts of the cluster, and packet counters of this member.
+//! The statistics commands: lease counts of the cluster, and packet counters of this member.
 
 use crate::arguments::Arguments;
 use crate::commands::Call;
-use crate::subnets::{AnySubnet, SubnetFinder};
-use crate::{Reply, Result, Server};
+use crate::{Reply, Result, Server, usage};
 use ops_config::edit::Family;
-use replication_ledger::{Globals, LedgerView};
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::json;
 use std::collections::BTreeMap;
 use std::num::NonZeroU32;
 use std::ops::RangeInclusive;
@@ -16,85 +15,6 @@ const SENT4: &[&str] = &["offer", "ack", "nak"];
 const RECEIVED6: &[&str] =
     &["solicit", "request", "renew", "rebind", "release", "decline", "information_request"];
 const SENT6: &[&str] = &["advertise", "reply"];
-
-/// The numbers of one subnet.
-#[derive(Default)]
-struct Usage {
-    addresses: u64,
-    active: u64,
-    declined: u64,
-    prefixes: u64,
-    delegated: u64,
-}
-
-impl Usage {
-    fn unused(subnet: AnySubnet<'_>, globals: &Globals) -> Usage {
-        let (addresses, prefixes) = match subnet {
-            AnySubnet::V4(subnet) => (subnet.pools.iter().map(|pool| pool.size()).sum(), 0),
-            AnySubnet::V6(subnet) => {
-                let addresses: u128 = subnet.pools.iter().map(|pool| pool.range.size()).sum();
-                let prefixes =
-                    globals.settings.ipv6.prefix_pools_of(subnet).map(|pool| pool.size());
-                // Kea's integers are signed.
-                (addresses.min(i64::MAX as u128) as u64, prefixes.sum())
-            }
-        };
-        Usage { addresses, prefixes, ..Usage::default() }
-    }
-
-    /// In these statistics, Kea counts a declined address as assigned.
-    fn statistics(&self, family: Family) -> Vec<(&'static str, u64)> {
-        let mut all = vec![
-            (family.pick("total-addresses", "total-nas"), self.addresses),
-            (family.pick("assigned-addresses", "assigned-nas"), self.active + self.declined),
-            ("declined-addresses", self.declined),
-        ];
-        if family == Family::Ipv6 {
-            all.extend([("total-pds", self.prefixes), ("assigned-pds", self.delegated)]);
-        }
-        all
-    }
-
-    /// Clients rely on the positions, so the cumulative counts, which we lack, are present as 0.
-    fn row(&self, id: u32, family: Family) -> Vec<(&'static str, u64)> {
-        let mut row = vec![
-            ("subnet-id", id.into()),
-            (family.pick("total-addresses", "total-nas"), self.addresses),
-            (family.pick("cumulative-assigned-addresses", "cumulative-assigned-nas"), 0),
-            (family.pick("assigned-addresses", "assigned-nas"), self.active),
-            (family.pick("declined-addresses", "declined-nas"), self.declined),
-        ];
-        if family == Family::Ipv6 {
-            row.extend([
-                ("total-pds", self.prefixes),
-                ("cumulative-assigned-pds", 0),
-                ("assigned-pds", self.delegated),
-            ]);
-        }
-        row
-    }
-}
-
-fn usage(call: &Call<impl Server>) -> BTreeMap<u32, Usage> {
-    let counts = call.server.lease_counts(call.family);
-    call.server.read(|view| {
-        let (globals, finder) = (view.globals(), SubnetFinder::new(view.globals()));
-        let subnets = AnySubnet::all(globals, call.family);
-        let mut all =
-            BTreeMap::from_iter(subnets.map(|it| (it.id(globals), Usage::unused(it, globals))));
-        for count in counts {
-            match all.get_mut(&finder.id(globals, count.vpn, count.link, count.prefix_pool)) {
-                Some(usage) if count.is_prefix => usage.delegated += count.active,
-                Some(usage) => {
-                    usage.active += count.active;
-                    usage.declined += count.declined;
-                }
-                None => {}
-            }
-        }
-        all
-    })
-}
 
 fn packet_counters(metrics: &str, family: Family) -> Vec<(String, u64)> {
     let (ours, kea) =
@@ -126,15 +46,18 @@ fn timestamp(server: &impl Server) -> String {
 }
 
 fn samples(call: &Call<impl Server>, is_wanted: impl Fn(&str) -> bool) -> Reply {
-    let (mut all, usage) = (packet_counters(&call.server.metrics(), call.family), usage(call));
-    all.push(("declined-addresses".to_owned(), usage.values().map(|it| it.declined).sum()));
-    for (id, usage) in usage {
-        let own = usage.statistics(call.family).into_iter();
+    let version = call.server.version();
+    let counters = packet_counters(&call.server.metrics(), call.family).into_iter();
+    let mut all = Vec::from_iter(counters.map(|(name, count)| (name, u128::from(count))));
+    let subnets = usage::by_subnet(call);
+    all.extend(usage::global_statistics(&subnets, call.family, version));
+    for (id, subnet) in &subnets {
+        let own = subnet.statistics(call.family, version).into_iter();
         all.extend(own.map(|(name, value)| (format!("subnet[{id}].{name}"), value)));
     }
-    let (wanted, now) =
-        (all.into_iter().filter(|(name, _)| is_wanted(name)), timestamp(&call.server));
-    Reply::success("", wanted.map(|(name, value)| (name, json!([[value, now]]))).collect())
+    let now = timestamp(&call.server);
+    let wanted = all.into_iter().filter(|(name, _)| is_wanted(name));
+    Reply::serialized("", BTreeMap::from_iter(wanted.map(|(name, value)| (name, [(value, &now)]))))
 }
 
 pub(crate) fn get(call: &mut Call<impl Server>) -> Result<Reply> {
@@ -144,6 +67,17 @@ pub(crate) fn get(call: &mut Call<impl Server>) -> Result<Reply> {
 
 pub(crate) fn get_all(call: &mut Call<impl Server>) -> Result<Reply> {
     Ok(samples(call, |_| true))
+}
+
+pub(crate) fn get_global(call: &mut Call<impl Server>) -> Result<Reply> {
+    Ok(samples(call, |name| !name.starts_with("subnet[")))
+}
+
+#[derive(Serialize)]
+struct ResultSet {
+    columns: Vec<&'static str>,
+    rows: Vec<Vec<u128>>,
+    timestamp: String,
 }
 
 /// Returns the selected subnet IDs, their description, and Kea's text for an empty selection.
@@ -172,15 +106,18 @@ fn selection(arguments: &mut Arguments) -> Result<(RangeInclusive<u32>, String, 
 pub(crate) fn get_leases(call: &mut Call<impl Server>) -> Result<Reply> {
     let (ids, selected, none) = selection(&mut call.arguments)?;
     let title = format!("stat-lease{}-get[{selected}]", call.version());
-    let rows = Vec::from_iter(usage(call).range(ids).map(|(id, it)| it.row(*id, call.family)));
+    let subnets = usage::by_subnet(call);
+    let rows =
+        subnets.range(ids).map(|(id, subnet)| subnet.row(*id, call.family, call.server.version()));
+    let rows = Vec::from_iter(rows);
     let Some(first) = rows.first() else {
         return Ok(Reply::counted(0, &format!("{title}: no matching data, {none}"), json!({})));
     };
-    let values = rows.iter().map(|row| Value::from_iter(row.iter().map(|(_, value)| *value)));
-    let set = json!({
-        "columns": Value::from_iter(first.iter().map(|(name, _)| *name)),
-        "rows": Value::from_iter(values),
-        "timestamp": timestamp(&call.server),
-    });
-    Ok(Reply::success(&format!("{title}: {} rows found", rows.len()), json!({ "result-set": set })))
+    let set = ResultSet {
+        columns: first.iter().map(|(name, _)| *name).collect(),
+        rows: rows.iter().map(|row| row.iter().map(|(_, value)| *value).collect()).collect(),
+        timestamp: timestamp(&call.server),
+    };
+    let text = format!("{title}: {} rows found", rows.len());
+    Ok(Reply::serialized(&text, BTreeMap::from([("result-set", set)])))
 }

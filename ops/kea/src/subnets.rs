@@ -80,7 +80,8 @@ pub(crate) fn vpns(globals: &Globals) -> impl Iterator<Item = VpnNumber> {
 /// after an import. It then belongs to the first subnet that uses its pool.
 #[derive(Clone)]
 pub(crate) struct SubnetFinder {
-    by_pool: BTreeMap<(VpnNumber, Prefix6), u32>,
+    /// An address of the first subnet that uses each pool.
+    by_pool: BTreeMap<(VpnNumber, Prefix6), IpAddr>,
 }
 
 impl SubnetFinder {
@@ -89,7 +90,7 @@ impl SubnetFinder {
         for subnet in &ipv6.subnets {
             for pool in ipv6.prefix_pools_of(subnet) {
                 let entry = by_pool.entry((pool.vpn.number(), pool.prefix));
-                entry.or_insert_with(|| AnySubnet::V6(subnet).id(globals));
+                entry.or_insert(subnet.prefix.address.into());
             }
         }
         SubnetFinder { by_pool }
@@ -102,11 +103,20 @@ impl SubnetFinder {
         link: Option<IpAddr>,
         prefix: Option<Prefix6>,
     ) -> u32 {
+        self.subnet(globals, vpn, link, prefix).map_or(NO_SUBNET, |subnet| subnet.id(globals))
+    }
+
+    pub(crate) fn subnet<'g>(
+        &self,
+        globals: &'g Globals,
+        vpn: VpnNumber,
+        link: Option<IpAddr>,
+        prefix: Option<Prefix6>,
+    ) -> Option<AnySubnet<'g>> {
         let of_pool = || {
             let pool = globals.settings.ipv6.prefix_pool_around(vpn, prefix?.address)?;
-            self.by_pool.get(&(vpn, pool.prefix)).copied()
+            AnySubnet::around(globals, vpn, *self.by_pool.get(&(vpn, pool.prefix))?)
         };
-        let subnet = link.and_then(|ip| AnySubnet::around(globals, vpn, ip));
-        subnet.map(|it| it.id(globals)).or_else(of_pool).unwrap_or(NO_SUBNET)
+        link.and_then(|ip| AnySubnet::around(globals, vpn, ip)).or_else(of_pool)
     }
 }

@@ -78,6 +78,27 @@ pub struct Tally {
     pub declined: u64,
     /// The smallest range that contains the group's leases.
     pub keys: KeyRange,
+    /// The part of `active` and `declined` that is in each address pool, by its first address.
+    pub pools: BTreeMap<IpAddr, PoolTally>,
+}
+
+/// The counts of one address pool.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct PoolTally {
+    /// Its active leases.
+    pub active: u64,
+    /// Its addresses in quarantine.
+    pub declined: u64,
+}
+
+/// Returns the first address of the pool that has this lease. `None` for a delegated prefix.
+fn address_pool_of(binding: &Binding, settings: &Settings) -> Option<IpAddr> {
+    let Some(lease) = binding.ipv6() else {
+        let subnet = settings.subnet_of(binding.address)?;
+        return Some(subnet.pool_of(binding.address.ip)?.first.into());
+    };
+    let address = lease.prefix.is_address().then_some(lease.prefix.address)?;
+    Some(settings.ipv6.subnet_of(lease.vpn(), address)?.pool_of(address)?.range.first.into())
 }
 
 /// The counts of all groups.
@@ -90,12 +111,19 @@ pub struct LeaseCounts {
     current: usize,
     /// The log index at which counting began.
     index: u64,
+    /// The revision of the configuration at that index.
+    revision: u64,
 }
 
 impl LeaseCounts {
     /// Starts to count at the current state of this ledger.
     pub fn new(view: &impl LedgerView) -> LeaseCounts {
-        LeaseCounts { index: view.globals().applied_index, ..LeaseCounts::default() }
+        let globals = view.globals();
+        LeaseCounts {
+            index: globals.applied_index,
+            revision: globals.settings.revision,
+            ..LeaseCounts::default()
+        }
     }
 
     /// Counts a lease. Leases must be added in the order of their keys.
@@ -105,15 +133,25 @@ impl LeaseCounts {
             let group = Group::of(binding, settings);
             *current = *positions.entry(group).or_insert_with(|| {
                 let keys = KeyRange::one(binding.address);
-                tallies.push(Tally { group, all: 0, active: 0, declined: 0, keys });
+                let pools = BTreeMap::new();
+                tallies.push(Tally { group, all: 0, active: 0, declined: 0, keys, pools });
                 tallies.len() - 1
             });
         }
         let tally = &mut tallies[*current];
         tally.all += 1;
-        tally.active += u64::from(binding.state == BindingState::Active);
-        tally.declined += u64::from(binding.state == BindingState::Declined);
         tally.keys.last = binding.address.ip;
+        let active = u64::from(binding.state == BindingState::Active);
+        let declined = u64::from(binding.state == BindingState::Declined);
+        tally.active += active;
+        tally.declined += declined;
+        if active + declined > 0
+            && let Some(first) = address_pool_of(binding, settings)
+        {
+            let pool = tally.pools.entry(first).or_default();
+            pool.active += active;
+            pool.declined += declined;
+        }
     }
 
     /// Returns the number of leases in all states.
@@ -121,9 +159,11 @@ impl LeaseCounts {
         self.tallies.iter().map(|tally| tally.all).sum()
     }
 
-    /// True if a change to any lease has been committed since counting began.
+    /// True if a change to any lease or to the configuration has been committed since counting
+    /// began.
     pub fn is_outdated(&self, view: &impl LedgerView) -> bool {
-        view.bindings_changed_after((self.index, LeaseKey::LAST)).next().is_some()
+        view.globals().settings.revision != self.revision
+            || view.bindings_changed_after((self.index, LeaseKey::LAST)).next().is_some()
     }
 
     /// Sums the active leases of the groups that have the same key.

@@ -191,7 +191,7 @@ impl<S: Server> Cursor<S> {
         let binding = view.binding(at.1).filter(|it| position(it) == at)?;
         self.filter
             .admits(binding, view, &self.finder)
-            .then(|| KeaLease::of(binding, view, &self.finder))?
+            .then(|| KeaLease::of(binding, view, &self.finder, self.server.version()))?
     }
 }
 

@@ -37,6 +37,9 @@ impl Lookup {
         let identifier = arguments.text("identifier-type")?.zip(arguments.text("identifier")?);
         let by = match (arguments.address("ip-address", family)?, identifier) {
             (Some(address), _) => By::Address(address),
+            (None, Some((kind, _))) if family == Family::Ipv6 && kind != "duid" => {
+                return Err(format!("'identifier-type' must be duid, not '{kind}'"));
+            }
             (None, Some((kind, text))) if subnet_id.is_some() => {
                 By::Client(Client::parse(family, &kind, &text)?)
             }
@@ -53,7 +56,8 @@ impl Lookup {
     pub(super) fn find<'a>(&'a self, view: &'a impl LedgerView) -> Result<Option<&'a Binding>> {
         let globals = view.globals();
         let fits = |it: &&Binding| {
-            record::state(it).is_some() && record::delegated(it).is_some() == self.is_prefix
+            record::state(it, globals).is_some()
+                && record::delegated(it).is_some() == self.is_prefix
         };
         Ok(match self.by {
             By::Address(IpAddr::V4(ip)) => {

@@ -5,6 +5,7 @@ mod filter;
 mod lookahead;
 mod lookup;
 mod record;
+mod relay_info;
 
 pub(crate) use lookahead::Lookahead;
 
@@ -14,12 +15,11 @@ use crate::{Answer, Change, Reply, Result, Server, arguments};
 use cursor::Cursor;
 use filter::{Client, Filter};
 use lookup::Lookup;
-use ops_api::leases6::lease_text;
 use ops_config::edit::Family;
-use ops_config::vpn_of_number;
 use record::KeaLease;
 use replication_ledger::LedgerView;
 use serde_json::{Value, json};
+use std::collections::BTreeSet;
 
 /// Kea's names of lease states, by number.
 const STATES: [&[&str]; 5] = [
@@ -33,8 +33,10 @@ const STATES: [&[&str]; 5] = [
 pub(crate) fn get(call: &mut Call<impl Server>) -> Result<Reply> {
     let lookup = Lookup::parse(&mut call.arguments, call.family)?;
     call.server.read(|view| {
-        let found = lookup.find(view)?;
-        Ok(match found.and_then(|it| KeaLease::of(it, view, &SubnetFinder::new(view.globals()))) {
+        let show = |binding| {
+            KeaLease::of(binding, view, &SubnetFinder::new(view.globals()), call.server.version())
+        };
+        Ok(match lookup.find(view)?.and_then(show) {
             Some(lease) => {
                 Reply::success(&format!("IPv{} lease found.", call.version()), json!(lease))
             }
@@ -49,13 +51,7 @@ pub(crate) fn delete(call: &mut Call<impl Server>) -> Result<Answer> {
     call.arguments.optional::<bool>("update-ddns")?;
     call.server.read(|view| {
         Ok(match lookup.find(view)? {
-            Some(binding) => Answer::Change(Change::Release {
-                family: call.family,
-                ip: binding
-                    .ipv6()
-                    .map_or(binding.address.ip.to_string(), |it| lease_text(it.prefix)),
-                vpn: vpn_of_number(view.globals(), binding.vpn()),
-            }),
+            Some(binding) => Answer::Change(Change::DeleteLease(Box::new(binding.clone()))),
             None => {
                 Answer::Reply(Reply::not_found(&format!("IPv{} lease not found.", call.version())))
             }
@@ -79,7 +75,9 @@ pub(crate) fn get_all(call: &mut Call<impl Server>) -> Result<Reply> {
 pub(crate) fn get_by_client(call: &mut Call<impl Server>, kind: &str) -> Result<Reply> {
     let filter = match &call.arguments.required::<String>(kind)?[..] {
         // This is how Kea's users find declined addresses.
-        "" if kind == "hw-address" => Filter { state: Some(1), ..Filter::default() },
+        "" if kind == "hw-address" && call.family == Family::Ipv4 => {
+            Filter { state: Some(record::DECLINED), ..Filter::default() }
+        }
         text => {
             Filter { client: Some(Client::parse(call.family, kind, text)?), ..Filter::default() }
         }
@@ -89,7 +87,14 @@ pub(crate) fn get_by_client(call: &mut Call<impl Server>, kind: &str) -> Result<
 
 pub(crate) fn get_by_hostname(call: &mut Call<impl Server>) -> Result<Reply> {
     let hostname = Some(call.arguments.required_text("hostname")?);
-    Ok(list(call, Filter { hostname, ..Filter::default() }))
+    let subnets = single_subnet(call)?;
+    Ok(list(call, Filter { hostname, subnets, ..Filter::default() }))
+}
+
+/// Reads the `subnet-id` that limits a search.
+fn single_subnet<S>(call: &mut Call<S>) -> Result<Option<BTreeSet<u32>>> {
+    let subnet = call.arguments.optional("subnet-id")?.filter(|id| *id != NO_SUBNET);
+    Ok(subnet.map(|id| [id].into()))
 }
 
 pub(crate) fn get_by_state(call: &mut Call<impl Server>) -> Result<Reply> {
@@ -98,11 +103,8 @@ pub(crate) fn get_by_state(call: &mut Call<impl Server>) -> Result<Reply> {
         .zip(STATES)
         .find(|(number, names)| given == *number || names.iter().any(|it| given == *it));
     let (state, _) = known.ok_or_else(|| format!("'state': {given} is not a lease state"))?;
-    let subnet = call.arguments.optional("subnet-id")?.filter(|id| *id != NO_SUBNET);
-    Ok(list(
-        call,
-        Filter { state: Some(state), subnets: subnet.map(|id| [id].into()), ..Filter::default() },
-    ))
+    let subnets = single_subnet(call)?;
+    Ok(list(call, Filter { state: Some(state), subnets, ..Filter::default() }))
 }
 
 pub(crate) fn get_page(call: &mut Call<impl Server>) -> Result<Reply> {

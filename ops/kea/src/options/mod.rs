@@ -3,8 +3,9 @@
 pub(crate) mod read;
 pub(crate) mod show;
 
+use ops_config::KeaVersion;
 use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 /// An item of `option-data`, with the defaults that Kea fills in.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -22,4 +23,16 @@ pub(crate) struct OptionData {
     never_send: bool,
     #[serde(skip_serializing_if = "Map::is_empty")]
     user_context: Map<String, Value>,
+}
+
+/// Returns the list `option-data`. Kea 2.2 lacks `never-send`, so it appears there only if it is set.
+pub(crate) fn shown(options: &[OptionData], version: KeaVersion) -> Value {
+    let items = options.iter().map(|option| {
+        let mut item = json!(option);
+        if version == KeaVersion::V3_2 {
+            item["never-send"] = option.never_send.into();
+        }
+        item
+    });
+    items.collect()
 }

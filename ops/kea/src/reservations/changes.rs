@@ -11,7 +11,7 @@ use crate::commands::Call;
 use crate::subnets::{AnySubnet, NO_SUBNET, SubnetFinder};
 use crate::{Answer, Change, Reply, Result, Server};
 use ops_config::edit::Family;
-use ops_config::{HostBoot, HostEntry, HostEntry6, host_entry};
+use ops_config::{HostBoot, HostEntry, HostEntry6, KeaVersion, host_entry};
 use replication_ledger::{Globals, Host, HostScope, LedgerView, VpnNumber};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -117,7 +117,7 @@ fn reservations_of(host: &Arc<Host>, globals: &Globals) -> BTreeMap<Place, Value
     let finder = SubnetFinder::new(globals);
     let all =
         Family::ALL.into_iter().flat_map(|it| Reservation::all_of(host, it, globals, &finder));
-    all.map(|it| ((it.family.pick(4, 6), it.subnet_id), it.fields())).collect()
+    all.map(|it| ((it.family.pick(4, 6), it.subnet_id), it.fields(KeaVersion::V3_2))).collect()
 }
 
 /// A host in which the reservation at one place is being changed.

@@ -14,11 +14,12 @@ mod written;
 pub(crate) use index::Index;
 pub(crate) use search::configured;
 
-use crate::options::OptionData;
 use crate::options::show::{option_data4, option_data6};
+use crate::options::{self, OptionData};
 use crate::subnets::{AnySubnet, NO_SUBNET, SubnetFinder};
 use identifier::Identifier;
 use note::Note;
+use ops_config::KeaVersion;
 use ops_config::edit::Family;
 use replication_ledger::{Boot, Globals, Host, HostScope, Prefix6, VpnNumber};
 use serde_json::{Value, json};
@@ -109,15 +110,16 @@ impl Reservation {
     }
 
     /// Returns the reservation as it stands in a configuration.
-    pub(crate) fn fields(&self) -> Value {
+    pub(crate) fn fields(&self, version: KeaVersion) -> Value {
         let (host, note) = (&self.host, Note::parse(&self.host.note));
         let classes =
             host.classes.iter().map(|name| &**name).chain(host.is_blocked.then_some(DROP));
+        let actual = options_of(host, self.family);
         let mut fields = json!({
             self.identifier.kind: self.identifier.text(),
             "hostname": host.host_name.as_deref().unwrap_or_default(),
             "client-classes": Value::from_iter(classes),
-            "option-data": note.extras(self.family).option_data(&options_of(host, self.family)),
+            "option-data": options::shown(note.extras(self.family).option_data(&actual), version),
         });
         if let Some(context) = note.user_context(self.family) {
             fields["user-context"] = context;
@@ -135,8 +137,8 @@ impl Reservation {
     }
 
     /// Returns the reservation as the host commands show it.
-    fn shown(&self) -> Value {
-        let mut fields = self.fields();
+    fn shown(&self, version: KeaVersion) -> Value {
+        let mut fields = self.fields(version);
         fields["subnet-id"] = self.subnet_id.into();
         fields
     }

@@ -30,17 +30,19 @@ fn search(call: &mut Call<impl Server>) -> Result<Search> {
 }
 
 fn list(
-    version: u8,
+    call: &Call<impl Server>,
     found: impl Iterator<Item = Reservation> + Send + 'static,
     more: Value,
 ) -> Reply {
-    Reply::list(("hosts", format!("IPv{version} host")), found.map(|it| it.shown()), |_| more)
+    let version = call.server.version();
+    let hosts = found.map(move |reservation| reservation.shown(version));
+    Reply::list(("hosts", format!("IPv{} host", call.version())), hosts, |_| more)
 }
 
 fn list_by(call: &mut Call<impl Server>, selector: &Selector) -> Result<Reply> {
     let search = search(call)?;
     let found = call.server.read(|view| search.find(selector, view));
-    Ok(list(call.version(), found.into_iter(), Value::Null))
+    Ok(list(call, found.into_iter(), Value::Null))
 }
 
 pub(crate) fn get(call: &mut Call<impl Server>) -> Result<Reply> {
@@ -48,7 +50,10 @@ pub(crate) fn get(call: &mut Call<impl Server>) -> Result<Reply> {
     Ok(match call.server.read(|view| search.find_single(&selector, view)).into_iter().next() {
         Some(found) => {
             let subnet_id = search.subnet_id.unwrap_or(found.subnet_id);
-            Reply::success("Host found.", Reservation { subnet_id, ..found }.shown())
+            Reply::success(
+                "Host found.",
+                Reservation { subnet_id, ..found }.shown(call.server.version()),
+            )
         }
         None => Reply::not_found("Host not found."),
     })
@@ -74,7 +79,7 @@ pub(crate) fn get_all(call: &mut Call<impl Server>) -> Result<Reply> {
     let search = search(call)?;
     search.subnet_id.ok_or_else(|| missing("subnet-id"))?;
     let all = index::list(call.server.clone(), search, 0);
-    Ok(list(call.version(), all.map(|(_, it)| it), Value::Null))
+    Ok(list(call, all.map(|(_, it)| it), Value::Null))
 }
 
 pub(crate) fn get_page(call: &mut Call<impl Server>) -> Result<Reply> {
@@ -89,5 +94,5 @@ pub(crate) fn get_page(call: &mut Call<impl Server>) -> Result<Reply> {
     if let Some((last, _)) = page.last() {
         more["next"] = json!({ "from": last, "source-index": 1 });
     }
-    Ok(list(call.version(), page.into_iter().map(|(_, it)| it), more))
+    Ok(list(call, page.into_iter().map(|(_, it)| it), more))
 }

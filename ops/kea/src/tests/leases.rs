@@ -9,11 +9,16 @@ use replication_ledger::{
 };
 use std::net::{IpAddr, Ipv4Addr};
 
-const FIRST: LeaseKey = LeaseKey { vpn: VpnNumber::GLOBAL, ip: Ipv4Addr::new(10, 0, 1, 0) };
+pub(super) const FIRST: LeaseKey =
+    LeaseKey { vpn: VpnNumber::GLOBAL, ip: Ipv4Addr::new(10, 0, 1, 0) };
 
 /// Returns a server with a lease for [`FIRST`].
 fn leased() -> Fixture {
-    let (server, hardware) = (Fixture::configured(), HardwareAddress::new(1, &[2, 0, 0, 0, 0, 1]));
+    with_lease(Fixture::configured())
+}
+
+pub(super) fn with_lease(server: Fixture) -> Fixture {
+    let hardware = HardwareAddress::new(1, &[2, 0, 0, 0, 0, 1]);
     let bind = Bind {
         address: FIRST,
         client: ClientKey::from_hardware(&hardware),
@@ -30,13 +35,13 @@ fn leased() -> Fixture {
     server
 }
 
-fn copy_lease(server: &Fixture, address: LeaseKey, details: Details) {
+pub(super) fn copy_lease(server: &Fixture, address: LeaseKey, details: Details) {
     let mut binding = server.table().binding(FIRST).unwrap().clone();
     (binding.address, binding.details) = (address, details);
     server.table().put(binding);
 }
 
-fn lease6(server: &Fixture, text: &str) -> IpAddr {
+pub(super) fn lease6(server: &Fixture, text: &str) -> IpAddr {
     let prefix: Prefix6 = text.parse().unwrap();
     let key = server.read(|view| view.globals().spaces.key_of(FIRST.vpn, prefix));
     let details = Details6::new(FIRST.vpn, prefix, b"duid", 1);
@@ -44,7 +49,7 @@ fn lease6(server: &Fixture, text: &str) -> IpAddr {
     prefix.address.into()
 }
 
-fn addresses(arguments: &Value) -> Vec<IpAddr> {
+pub(super) fn addresses(arguments: &Value) -> Vec<IpAddr> {
     let leases = arguments["leases"].as_array().unwrap().iter();
     leases.map(|it| it["ip-address"].as_str().unwrap().parse().unwrap()).collect()
 }

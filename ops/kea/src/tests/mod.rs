@@ -2,6 +2,8 @@
 
 mod leases;
 mod reservations;
+mod revoked_leases;
+mod versions;
 
 use crate::fixture::Fixture;
 use serde_json::{Value, json};

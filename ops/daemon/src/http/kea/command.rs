@@ -6,15 +6,12 @@ use crate::http::auth::gate::{Gate, audit_failure, refuse};
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
 use crate::http::handlers::hosts;
-use crate::http::handlers::leases::{VpnQuery, release, v6};
+use crate::http::handlers::leases::release;
 use crate::http::port::CallerConnection;
-use crate::http::request::{Path, Query};
 use crate::process::{events, targets};
 use crate::runtime::blocking;
-use axum::extract::State;
-use axum::{Extension, Json};
+use axum::Json;
 use ops_api::tokens::Permission;
-use ops_config::edit::Family;
 use ops_kea::{Answer, Change, Reply, Request, Service};
 use std::sync::Arc;
 
@@ -98,8 +95,9 @@ impl Context {
             Change::RemoveHost(host) => {
                 (host.name.clone(), hosts::remove_all(api, origin, &[*host]).await?)
             }
-            Change::Release { family, ip, vpn } => {
-                return self.release(family, ip, vpn).await.map(|()| Vec::new());
+            Change::DeleteLease(lease) => {
+                let label = self.caller.label.clone();
+                return release::delete(api, self.name.clone(), label, &lease).await;
             }
         };
         tracing::info!(
@@ -111,19 +109,5 @@ impl Context {
         let pending =
             occupied.chain(occupied6).map(|detail| format!("not yet in effect: {detail}"));
         Ok(pending.chain(outcome.warnings).collect())
-    }
-
-    async fn release(
-        &self,
-        family: Family,
-        ip: String,
-        vpn: Option<String>,
-    ) -> Result<(), ApiError> {
-        let (api, ip, vpn) = (State(self.server.api.clone()), Path(ip), Query(VpnQuery { vpn }));
-        let (name, caller) = (Extension(self.name.clone()), Extension(self.caller.clone()));
-        match family {
-            Family::Ipv4 => release::release(api, name, caller, ip, vpn).await.map(drop),
-            Family::Ipv6 => v6::release(api, name, caller, ip, vpn).await.map(drop),
-        }
     }
 }

@@ -4,9 +4,9 @@ use crate::http::state::Api;
 use crate::running_member::View;
 use crate::runtime;
 use ops_api::lease_summary::LeaseKind;
-use ops_config::MemberConfig;
 use ops_config::edit::Family;
-use ops_kea::{Caches, LeaseCount, Server, Status};
+use ops_config::{KeaVersion, MemberConfig};
+use ops_kea::{Caches, LeaseCount, PoolCount, Server, Status};
 use replication_ledger::Timestamp;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -18,17 +18,22 @@ pub(super) struct KeaServer {
     caches: Arc<Caches>,
     started: Instant,
     listen: SocketAddr,
+    version: KeaVersion,
+    default_service: Option<Family>,
     has_ipv4: bool,
     has_ipv6: bool,
 }
 
 impl KeaServer {
     pub(super) fn new(api: Api, config: &MemberConfig) -> KeaServer {
+        let kea = config.admin.kea;
         KeaServer {
             api,
             caches: Arc::default(),
             started: Instant::now(),
-            listen: config.admin.kea_listen.unwrap_or(config.admin.listen),
+            listen: kea.map_or(config.admin.listen, |kea| kea.listen),
+            version: kea.map(|kea| kea.version).unwrap_or_default(),
+            default_service: kea.and_then(|kea| kea.default_service),
             has_ipv4: config.dhcp.is_some(),
             has_ipv6: config.dhcp6.is_some(),
         }
@@ -44,6 +49,15 @@ impl Server for KeaServer {
 
     fn caches(&self) -> &Caches {
         &self.caches
+    }
+
+    fn version(&self) -> KeaVersion {
+        self.version
+    }
+
+    fn default_service(&self) -> Family {
+        let served = if self.has_ipv6 && !self.has_ipv4 { Family::Ipv6 } else { Family::Ipv4 };
+        self.default_service.unwrap_or(served)
     }
 
     fn now(&self) -> Timestamp {
@@ -76,6 +90,11 @@ impl Server for KeaServer {
             prefix_pool: tally.group.prefix_pool,
             active: tally.active,
             declined: tally.declined,
+            address_pools: Vec::from_iter(tally.pools.iter().map(|(first, pool)| PoolCount {
+                first: *first,
+                active: pool.active,
+                declined: pool.declined,
+            })),
         });
         own.collect()
     }

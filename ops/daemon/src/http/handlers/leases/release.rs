@@ -1,6 +1,6 @@
 //! Ends a lease or a quarantine for an operator.
 
-use super::{VpnQuery, meant, name6, no_lease};
+use super::{VpnQuery, meant, name6, no_lease, v6};
 use crate::activation::Activation;
 use crate::http::auth::callers::Caller;
 use crate::http::auth::tokens::CallerName;
@@ -49,7 +49,7 @@ pub(super) fn ending(operation: Operation) -> Operation {
     operation.refuses(&[404]).refuses(CHANGE)
 }
 
-pub(crate) async fn release(
+async fn release(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Extension(Caller { label, .. }): Extension<Caller>,
@@ -88,6 +88,29 @@ async fn vacate(
     end_lease(&api, command, address, caller, "lease release --now").await
 }
 
+/// Deletes a lease of either family for the Kea API. Returns the reasons why a reservation of its
+/// address is not yet in effect.
+pub(crate) async fn delete(
+    api: &Api,
+    caller: CallerName,
+    label: Option<String>,
+    binding: &Binding,
+) -> Result<Vec<String>, ApiError> {
+    let address = binding.address;
+    match binding.ipv6() {
+        Some(lease) => api.backend.read(|view| v6::check_label(lease, label, view.globals()))?,
+        None => check_label(api, address, label)?,
+    }
+    let command = if binding.state == BindingState::Declined {
+        vacating(binding)
+    } else if api.backend.read(|view| view.globals().version) < Command::DELETE_LEASE_SINCE {
+        Command::Reset { address }
+    } else {
+        Command::DeleteLease { address, client: binding.client.clone(), cltt: binding.cltt }
+    };
+    commit_end(api, command, address, caller, "lease release").await
+}
+
 /// Refuses an address outside the subnets to which the caller is limited.
 fn check_label(api: &Api, address: VpnAddress, label: Option<String>) -> Result<(), ApiError> {
     let Some(label) = label else { return Ok(()) };
@@ -123,7 +146,21 @@ pub(super) async fn end_lease(
     caller: CallerName,
     what: &'static str,
 ) -> Result<Response, ApiError> {
-    let is_freed = matches!(command, Command::Vacate { .. });
+    let warnings = commit_end(api, command, address, caller, what).await?;
+    let values = warnings.into_iter().filter_map(|text| HeaderValue::try_from(text).ok());
+    let headers = AppendHeaders(values.map(|value| (WARNING_HEADER, value)));
+    Ok((StatusCode::NO_CONTENT, headers, ()).into_response())
+}
+
+/// Returns the reasons why a reservation of the freed address is not yet in effect.
+async fn commit_end(
+    api: &Api,
+    command: Command,
+    address: VpnAddress,
+    caller: CallerName,
+    what: &'static str,
+) -> Result<Vec<String>, ApiError> {
+    let is_freed = matches!(command, Command::Vacate { .. } | Command::DeleteLease { .. });
     match commit(api, command).await? {
         Outcome::Refused(Refusal::NoSuchBinding) => Err(no_lease(api, address)),
         Outcome::Refused(Refusal::PromisedSince) => Err(is_in_use("the client")),
@@ -140,13 +177,10 @@ pub(super) async fn end_lease(
                 %address
             );
             // The new device of a reservation may start as soon as the command returns.
-            let warnings = match Activation::of_reserved(&api.backend, key).filter(|_| is_freed) {
+            Ok(match Activation::of_reserved(&api.backend, key).filter(|_| is_freed) {
                 Some(activation) => activation.wait(&api.backend, api.activation_limit).await,
                 None => Vec::new(),
-            };
-            let values = warnings.into_iter().filter_map(|text| HeaderValue::try_from(text).ok());
-            let headers = AppendHeaders(values.map(|value| (WARNING_HEADER, value)));
-            Ok((StatusCode::NO_CONTENT, headers, ()).into_response())
+            })
         }
     }
 }

@@ -17,7 +17,7 @@ use axum::extract::State;
 use axum::response::Response;
 use axum::{Extension, Json};
 use ops_api::leases6::{
-    LEASE6_PATH, LEASES6_PATH, Lease6, Lease6Page, VACATE6_PATH, Vacate6, parse_lease,
+    LEASE6_PATH, LEASES6_PATH, Lease6, Lease6Page, VACATE6_PATH, Vacate6, lease_text, parse_lease,
     subnet_of_lease,
 };
 use ops_api::tokens::Permission::{Operate, Read};
@@ -199,20 +199,25 @@ pub(super) fn meant(
             let place = if name.is_empty() { name } else { format!(" in VPN {name}") };
             return Err(ApiError::NotFound { what: format!("active lease for {ip}{place}") });
         };
-        if let Some(label) = label.filter(|label| !has_label(details, label, view.globals())) {
-            let reason = format!(
-                "the client that holds {} is not in a subnet with that label",
-                lease.assignment.prefix
-            );
-            return Err(ApiError::OutsideLabel { label, reason });
-        }
+        check_label(details, label, view.globals())?;
         Ok((binding.clone(), lease))
     })
 }
 
-/// Subnets with different labels may share a prefix pool, so only the client's subnet counts.
-fn has_label(details: &Details6, label: &str, globals: &Globals) -> bool {
-    subnet_of_lease(details, globals).is_some_and(|it| it.description.has_label(label))
+/// Refuses a lease outside the subnets to which the caller is limited. Subnets with different
+/// labels may share a prefix pool, so only the client's subnet counts.
+pub(super) fn check_label(
+    lease: &Details6,
+    label: Option<String>,
+    globals: &Globals,
+) -> Result<(), ApiError> {
+    let Some(label) = label else { return Ok(()) };
+    if subnet_of_lease(lease, globals).is_some_and(|subnet| subnet.description.has_label(&label)) {
+        return Ok(());
+    }
+    let prefix = lease_text(lease.prefix);
+    let reason = format!("the client that holds {prefix} is not in a subnet with that label");
+    Err(ApiError::OutsideLabel { label, reason })
 }
 
 async fn show(
@@ -223,7 +228,7 @@ async fn show(
     meant(&api, &ip, query, None).map(|(_, lease)| Json(lease))
 }
 
-pub(crate) async fn release(
+async fn release(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Extension(Caller { label, .. }): Extension<Caller>,
