@@ -10,6 +10,7 @@ from pathlib import Path
 import requests
 
 LEASEHOLD = os.environ["LEASEHOLD_BIN"]
+KEA3 = Path(__file__).parent.parent / "namespaces/kea3.sh"
 TIMEOUT = 120
 
 
@@ -55,21 +56,36 @@ class Api:
         self.password = "test"
         self.verify: bool | str = True
 
-    def post(self, **request: object) -> requests.Response:
+    def post(self, url: str | None = None, **request: object) -> requests.Response:
         request = {"auth": ("tool", self.password)} | request
-        return requests.post(self.url, verify=self.verify, timeout=TIMEOUT, **request)
+        return requests.post(url or self.url, verify=self.verify, timeout=TIMEOUT, **request)
 
     def call(self, version: int | None, command: str, arguments: object = None) -> dict:
         body = {"command": command, "service": version and [f"dhcp{version}"], "arguments": arguments}
+        return self.send(self.url, body)
+
+    def send(self, url: str, body: dict) -> dict:
         body = {key: value for key, value in body.items() if value is not None}
-        return with_quorum(lambda: self.post(json=body).json()[0])
+        return with_quorum(lambda: self.post(url, json=body).json()[0])
+
+
+class Kea3(Api):
+    """The two servers of Kea 3. Each has its own port, and gets no `service`."""
+
+    def __init__(self) -> None:
+        super().__init__("http", "127.0.0.1", 8100)
+        self.address, self.address6, self.port6 = "127.0.0.3", "2001:db8:ff::3", 547
+
+    def call(self, version: int, command: str, arguments: object = None) -> dict:
+        return self.send(f"{self.host}:{self.port + version}", {"command": command, "arguments": arguments})
 
 
 class Member(Api):
     """A Leasehold server."""
 
-    def __init__(self, folder: Path, number: int, scheme: str, host: str) -> None:
+    def __init__(self, folder: Path, number: int, scheme: str, host: str, release: str) -> None:
         super().__init__(scheme, host, 8000 + number)
+        self.release, self.address6 = release, "::1"
         self.address, self.port6, self.data = f"127.0.0.{number}", 5470 + number, folder / f"data{number}"
         config = folder / f"member{number}.toml"
         config.write_text(f"""
@@ -79,6 +95,7 @@ class Member(Api):
             peer.listen = "{self.address}:6747"
             admin.listen = "{self.address}:6780"
             admin.kea.listen = "{host}:{self.port}"
+            {'admin.kea.version = "3.2"' if release == "3.2" else ""}
         """)
         self.log = config.with_suffix(".log")
         self.process = spawn(self.log, LEASEHOLD, "serve", "--config", config)
@@ -96,8 +113,13 @@ class Member(Api):
         self.process.kill()
         self.process.wait()
 
+    def call(self, version: int | None, command: str, arguments: object = None) -> dict:
+        if self.release == "2.2":
+            return super().call(version, command, arguments)
+        return self.send(f"{self.url}/dhcp{version}", {"command": command, "arguments": arguments})
 
-def start_kea(program: str, config: dict) -> None:
-    path = Path(f"/run/kea/{program}.json")
+
+def start_kea(name: str, config: dict, *command: object) -> subprocess.Popen:
+    path = Path(f"/run/kea/{name}.json")
     path.write_text(json.dumps(config))
-    spawn(path.with_suffix(".log"), program, "-c", path)
+    return spawn(path.with_suffix(".log"), *(command or [name]), "-c", path)

@@ -1,17 +1,18 @@
 """One site, described for Leasehold and for Kea."""
 
+import copy
 import time
 
 SECRET = "c2VjcmV0LW9mLXRoZS13ZWJob29rLWluLXRoaXMtdGVzdA=="
 NETWORK = f"""
 hook = [{{ url = "http://127.0.0.1:9/", secret = "whsec_{SECRET}" }}]
-prefix_pool = [{{ name = "homes", prefix = "2001:db8:100::/40", length = 56 }}]
+prefix_pool = [{{ name = "homes", id = 4, prefix = "2001:db8:100::/40", length = 56 }}]
 class = [{{ name = "gold", family = "all" }}]
 options = {{ domain-name-servers = ["192.0.2.53", "192.0.2.54"] }}
 [[subnet]]
 id = 7
 prefix = "192.0.2.0/24"
-pools = ["192.0.2.10-192.0.2.99"]
+pool = [{{ id = 3, range = "192.0.2.10-192.0.2.99" }}]
 options = {{ routers = ["192.0.2.1"], bootfile-name = "a.efi" }}
 boot = {{ next_server = "192.0.2.69", file = "pxelinux.0" }}
 reservation = [{{ client-id = "01:0a:0b", address = "192.0.2.5", hostname = "printer" }}]
@@ -23,7 +24,7 @@ pools = ["203.0.113.10-203.0.113.99"]
 [[subnet6]]
 id = 7
 prefix = "2001:db8::/64"
-pools = ["2001:db8::10-2001:db8::99"]
+pool = [{{ id = 3, range = "2001:db8::10-2001:db8::99" }}]
 prefix_pools = ["homes"]
 options = {{ domain-list = ["example.net"] }}
 reservation = [{{ duid = "00:03:00:0a:0b", address = "2001:db8::5" }}]
@@ -71,6 +72,17 @@ KEA6 = COMMON | {
     ],
 }
 
+
+def with_pool_ids(site: dict, version: int) -> dict:
+    """Kea 2.2 has no pool IDs."""
+    site = copy.deepcopy(site)
+    subnet = site[f"subnet{version}"][0]
+    subnet["pools"][0]["pool-id"] = 3
+    for pool in subnet.get("pd-pools", []):
+        pool["pool-id"] = 4
+    return site
+
+
 NOW, LIFETIME = int(time.time()), 3000
 MAC, DUID = "02:00:00:00:00:0a", "00:03:00:01:02:00:00:00:00:0a"
 # As `leasehold lease import` reads them.
@@ -101,3 +113,11 @@ def kea_lease(lease: dict) -> dict:
     if "state" in lease:
         added |= {"state": 1, "hw-address": ""}
     return added | {"ip-address": address, "valid-lft": LIFETIME, "expire": NOW + LIFETIME}
+
+
+def kea3_lease(lease: dict) -> dict:
+    """Kea does not derive the pool of a lease that is added by a command."""
+    added = kea_lease(lease)
+    if added["ip-address"].startswith("203."):
+        return added
+    return added | {"pool-id": 4 if "prefix-len" in added else 3}

@@ -1,10 +1,10 @@
-"""Unmodified Kea clients against a pair."""
+"""Unmodified Kea clients against a pair, with each value of `admin.kea.version`."""
 
 import importlib.metadata
 import json
+import re
 import runpy
 import signal
-import socket
 import sys
 from collections.abc import Callable
 from ipaddress import ip_address
@@ -12,18 +12,19 @@ from pathlib import Path
 
 import pytest
 import requests
-from dhcp_codec import ACK, COOKIE, DISCOVER, REQUEST, header, option6, options_of, relay_header6, tagged
 from pykeadhcp import Kea
-from servers import TIMEOUT, Member, run, spawn, until, with_quorum
+from relay import RELAY, advertise, lease4
+from servers import KEA3, TIMEOUT, Member, run, spawn, until, with_quorum
 from site_data import DUID, MAC
 
 Pair = tuple[Member, Member]
-RELAY = "192.0.2.1"
 
 
 def kea_shell(member: Member, command: str, arguments: dict) -> dict:
     login = ["--port", member.port, "--auth-user", "tool", "--auth-password", member.password, "--timeout", TIMEOUT]
-    words = ["kea-shell", "--host", "127.0.0.1", *login, "--service", "dhcp4", command]
+    # kea-shell 3.2 sends no service, even if one is given.
+    program = ["kea-shell", "--service", "dhcp4"] if member.release == "2.2" else [KEA3, "run", "kea-shell"]
+    words = [*program, "--host", "127.0.0.1", *login, command]
     return with_quorum(lambda: json.loads(run(*words, stdin=json.dumps(arguments)[1:-1]))[0])
 
 
@@ -35,33 +36,6 @@ def pykeadhcp(member: Member) -> Kea:
 
 def succeed(send: Callable[[], object]) -> None:
     assert with_quorum(send)["result"] == 0
-
-
-def exchange(family: int, source: tuple, target: tuple, message: bytes) -> bytes:
-    with socket.socket(family, socket.SOCK_DGRAM) as relay:
-        relay.bind(source)
-        relay.settimeout(2)
-        relay.sendto(message, target)
-        return relay.recv(2000)
-
-
-def lease4(member: Member, mac: str) -> tuple[str, dict] | None:
-    """Returns the address and the options that a client gets."""
-
-    def send(kind: int, more: bytes = b"") -> bytes:
-        start = header(1, bytes.fromhex(mac.replace(":", "")), giaddr=RELAY, secs=10) + COOKIE
-        options = tagged(53, [kind]) + tagged(55, [42]) + more + b"\xff"
-        return exchange(socket.AF_INET, (RELAY, 67), (member.address, 67), start + options)
-
-    offer = send(DISCOVER)
-    options = options_of(send(REQUEST, tagged(50, offer[16:20]) + tagged(54, options_of(offer)[54])))
-    return (socket.inet_ntoa(offer[16:20]), options) if options[53][0] == ACK else None
-
-
-def advertise(member: Member, duid: str) -> bytes:
-    solicit = bytes([1, 0, 0, 1]) + option6(1, bytes.fromhex(duid)) + option6(8, b"\xff\xff") + option6(3, bytes(12))
-    relayed = relay_header6("2001:db8::1") + option6(135, bytes(2)) + option6(9, solicit)
-    return exchange(socket.AF_INET6, ("::1", 0), ("::1", member.port6), relayed)
 
 
 def test_pykeadhcp_reads_over_tls_after_a_reload(pair: Pair) -> None:
@@ -117,7 +91,9 @@ def test_kea_exporter(pair: Pair, tmp_path: Path) -> None:
     assert samples['kea_dhcp4_addresses_total{pool="",subnet="192.0.2.0/24",subnet_id="7"}'] == "90.0"
     assert samples['kea_dhcp6_pd_assigned_total{subnet="2001:db8::/64",subnet_id="7"}'] == "1.0"
     assert float(samples['kea_dhcp4_packets_sent_total{operation="offer"}']) > 0
-    assert "Unhandled" not in (tmp_path / "log").read_text()
+    # It cannot parse the statistics of prefix pools from Kea either.
+    unknown = [f"subnet[7].pd-pool[4].{name}-pds" for name in ("assigned", "total") if pair[0].release == "3.2"]
+    assert re.findall("Unhandled metric '(.*)'", (tmp_path / "log").read_text()) == unknown
 
 
 def test_reservations_survive_the_loss_of_their_server(pair: Pair) -> None:
@@ -134,7 +110,7 @@ def test_reservations_survive_the_loss_of_their_server(pair: Pair) -> None:
     assert until(lambda: lease4(second, macs[0]))[0] == "192.0.2.200"
     address, options = until(lambda: lease4(second, macs[1]))
     assert (address, options[42]) == ("192.0.2.201", ip_address(RELAY).packed)
-    assert ip_address("2001:db8::202").packed in until(lambda: advertise(second, duid))
+    assert ip_address("2001:db8::202").packed in until(lambda: advertise(second, duid))[3]
     survivor = pykeadhcp(second).dhcp4
     refused = survivor.reservation_del_by_ip(address, 7)
     assert refused.result == 1 and "quorum" in refused.text

@@ -529,7 +529,7 @@ pub(crate) const PARTS: &[Part] = &[
     },
     Part {
         name: "kea-api",
-        about: "the Kea API against Kea's replies, and with its clients; needs PyPI",
+        about: "the Kea API against Kea's replies, and with its clients; needs PyPI and a Debian mirror",
         steps: &[Script("kea-api", "tests/kea-api/run.sh")],
         packages: &["kea-api"],
         profile: "dev",
