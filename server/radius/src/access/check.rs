@@ -140,7 +140,7 @@ impl<S: StateMachineStore> Access<S> {
             let reply = session.client.send_to(server, &request, TEST_DURATION_MAX).await?;
             Some(answer::read(&reply, subscriber.is_ipv6()).is_some())
         };
-        let answers = join_all(subscribers.iter().map(|subscriber| is_accepted(subscriber))).await;
+        let answers = join_all(subscribers.iter().map(is_accepted)).await;
         let count = |wanted| answers.iter().filter(|answer| **answer == Some(wanted)).count();
         Tally { asked: answers.len(), accepted: count(true), rejected: count(false) }
     }

@@ -3,7 +3,7 @@
 use super::{Query, SubscriberId};
 use crate::sightings::Sightings;
 use replication_ledger::{HostKey, HostScope, Timestamp, VpnNumber};
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 /// The table of check times is not pruned while it is smaller than this.
@@ -31,7 +31,7 @@ pub struct RadiusChecks {
     pub(crate) query: Option<Query>,
     seed: u64,
     /// When each subscriber with a host was last checked. One without an entry is due.
-    checked: HashMap<SubscriberId, Timestamp>,
+    checked: BTreeMap<SubscriberId, Timestamp>,
     /// The length of `checked` after it was last pruned.
     pruned_len: usize,
     /// When clients without a host were rejected. Anybody can invent these.

@@ -8,7 +8,7 @@ use replication_ledger::{
 };
 
 /// A keyed hash of a subscriber's link and key. It is valid only within one process.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SubscriberId(pub(super) u64);
 
 /// All that an Access-Request says about a client.
