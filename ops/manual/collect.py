@@ -1,4 +1,4 @@
-"""Copies the manual's sources into a folder for mdBook, and writes its table of contents.
+"""Copies the manual's sources into a folder for mdBook, and adds its contents and the rule map.
 
 Usage: collect.py FOLDER, in the root of the repository.
 
@@ -11,6 +11,8 @@ import shutil
 import sys
 from collections.abc import Iterator
 from pathlib import Path
+
+import rule_map
 
 INDEX = Path("docs/README.md")
 FRONT_PAGES = {"Overview": Path("README.md"), "Contents": INDEX}
@@ -41,6 +43,7 @@ def summary() -> Iterator[str]:
         for label, target in links(INDEX, line):
             if target.suffix == ".md":
                 yield from chapter(label, target)
+    yield from chapter("Rule map", rule_map.PAGE)
 
 
 def collect(folder: Path) -> None:
@@ -53,6 +56,7 @@ def collect(folder: Path) -> None:
         for file in [page, *filter(Path.is_file, targets)]:
             (folder / file).parent.mkdir(parents=True, exist_ok=True)
             shutil.copyfile(file, folder / file)
+    (folder / rule_map.PAGE).write_text(rule_map.page(), "utf-8")
     (folder / "SUMMARY.md").write_text(contents, "utf-8")
 
 

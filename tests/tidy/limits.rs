@@ -26,7 +26,7 @@ fn limits_page(template: &str, program: &Program) -> Result<GeneratedPage> {
         let expression = expression(tokens, words.get(1)?)?;
         let sizes = [(1 << 30, "GiB"), (1 << 20, "MiB"), (1024, "KiB"), (1, "bytes")];
         match words[2..] {
-            [] => quantity(words[1], expression, ""),
+            [] => quantity(words[1], expression),
             ["bytes"] => in_units(integer(expression)?, &sizes),
             ["days"] => in_units(integer(expression)?, &[(86_400, "days")]),
             _ => None,

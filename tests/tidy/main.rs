@@ -6,7 +6,6 @@
 //! samples that it must reject.
 
 mod config_page;
-mod deviations;
 mod figures;
 mod imports;
 mod layers;

@@ -1,4 +1,4 @@
-//! Pages of `docs/` that are made from the source: metrics, limits, events. Like the rule map, each is
+//! Pages of `docs/` that are made from the source: metrics, limits, events. Each is
 //! written when `UPDATE_DOCS` is set and compared otherwise.
 //!
 //! The source is read as text, in tokens: strings, names, signs and doc comments. That is enough
@@ -6,7 +6,7 @@
 
 use crate::samples::{assert_rejected, one_file};
 use crate::sources::{SourceFile, has_old_names, read, root, rust_files, without_tests};
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::Peekable;
 use std::str::Chars;
@@ -224,27 +224,20 @@ fn undocumented_metrics_are_rejected() -> Result<()> {
     Ok(())
 }
 
-/// Name, expression and documentation of every public constant in these tokens.
-fn constants(tokens: &[Token]) -> Vec<(&str, &[Token], &str)> {
+/// Name and expression of every public constant in these tokens.
+fn constants(tokens: &[Token]) -> Vec<(&str, &[Token])> {
     let mut constants = Vec::new();
-    let mut doc = "";
-    for (position, token) in tokens.iter().enumerate() {
-        match token {
-            Token::Doc(text) => doc = text,
-            Token::Name(word) if word == "const" && is_public(&tokens[..position]) => {
-                let Some(Token::Name(name)) = tokens.get(position + 1) else { continue };
-                let value = tokens[position..].splitn(2, |token| is(Some(token), '=')).nth(1);
-                let value = value.and_then(|rest| rest.split(|token| is(Some(token), ';')).next());
-                constants.push((name.as_str(), value.unwrap_or_default(), doc));
-            }
-            _ => (),
+    for (position, words) in tokens.windows(3).enumerate() {
+        if let [Token::Name(visibility), Token::Name(keyword), Token::Name(name)] = words
+            && visibility == "pub"
+            && keyword == "const"
+        {
+            let value = tokens[position..].splitn(2, |token| is(Some(token), '=')).nth(1);
+            let value = value.and_then(|rest| rest.split(|token| is(Some(token), ';')).next());
+            constants.push((name.as_str(), value.unwrap_or_default()));
         }
     }
     constants
-}
-
-fn is_public(before: &[Token]) -> bool {
-    matches!(before, [.., Token::Name(word)] if word == "pub")
 }
 
 /// Evaluates integer literals joined by `<<`, `+`, `-` and `*`. `None` for any other expression.
@@ -289,14 +282,13 @@ fn duration(millis: u64) -> Option<String> {
 
 /// The value of a limit with its unit. `None` if the expression cannot be evaluated.
 ///
-/// An integer has its unit in its name. `LEN` stands for counts and for sizes, so its documentation
-/// decides.
-pub(crate) fn quantity(name: &str, expression: &[Token], doc: &str) -> Option<String> {
+/// An integer has its unit in its name.
+pub(crate) fn quantity(name: &str, expression: &[Token]) -> Option<String> {
     use Token::{Name, Sign};
     match expression {
         [Sign('['), items @ .., Sign(']')] => {
             let items = items.split(|token| is(Some(token), ',')).filter(|item| !item.is_empty());
-            let items: Option<Vec<_>> = items.map(|item| quantity(name, item, doc)).collect();
+            let items: Option<Vec<_>> = items.map(|item| quantity(name, item)).collect();
             Some(items?.join(", "))
         }
         [Name(of), Sign(':'), Sign(':'), Name(function), Sign('('), value @ .., Sign(')')] => {
@@ -309,12 +301,11 @@ pub(crate) fn quantity(name: &str, expression: &[Token], doc: &str) -> Option<St
         _ => {
             let value = integer(expression)?;
             let has = |word: &str| name.split('_').any(|part| part == word);
-            let is_size = ["octets", "bytes"].iter().any(|unit| doc.to_lowercase().contains(unit));
             if has("MILLIS") || has("MS") {
                 duration(value)
             } else if has("SECONDS") {
                 duration(value.checked_mul(1000)?)
-            } else if has("BYTES") || (has("LEN") && is_size) {
+            } else if has("BYTES") {
                 in_units(value, &[(1 << 30, "GiB"), (1 << 20, "MiB"), (1024, "KiB"), (1, "bytes")])
             } else {
                 Some(grouped(value))
@@ -323,68 +314,29 @@ pub(crate) fn quantity(name: &str, expression: &[Token], doc: &str) -> Option<St
     }
 }
 
-fn constants_page(program: &Program) -> Result<GeneratedPage> {
-    let mut page = String::from(
-        "This page lists the sizes and timeouts in each crate's `limits.rs`. \
-         [Limits](../reference/limits.md) lists the limits that affect operators.\n\n",
-    );
-    for (home, path, tokens) in program {
-        if !path.ends_with("/limits.rs") {
-            continue;
-        }
-        page += &format!("## {home}\n\n| name | value | meaning |\n| --- | --- | --- |\n");
-        for (name, expression, doc) in constants(tokens) {
-            let Some(value) = quantity(name, expression, doc) else {
-                bail!("{path}: `quantity` cannot evaluate {name}: {expression:?}");
-            };
-            // Links between items lead nowhere on this page.
-            let doc = doc.trim_end_matches('.').replace("[`", "`").replace("`]", "`");
-            // The value has its own unit, which may be a larger one.
-            let units = [", in milliseconds", ", in seconds", ", in bytes", ", in octets"];
-            let doc = units.iter().fold(doc, |doc, unit| doc.replace(unit, ""));
-            page += &format!("| `{name}` | {value} | {doc} |\n");
-        }
-        page.push('\n');
-    }
-    Ok(GeneratedPage::new("develop/constants", "Constants", &page))
-}
-
-#[test]
-fn the_page_of_constants_is_current() -> Result<()> {
-    constants_page(program())?.update_or_compare()
-}
-
-#[test]
-fn undocumented_and_unreadable_constants_are_rejected() -> Result<()> {
-    let page = |source| constants_page(&program_with("server/rules/src/limits.rs", source));
-    assert_rejected(page("pub const NEW: u8 = two();"), "cannot evaluate NEW");
-    assert_rejected(page("pub const NEW: u8 = 2;")?.compare(), "is stale");
-    Ok(())
-}
-
 #[test]
 fn limits_are_printed_with_units_or_not_at_all() {
     let cases = [
-        ("CONFIG_LEN_MAX", "256 << 20", "Octets of a file", Some("256 MiB")),
-        ("REPLY_LEN_MAX", "1500 - 20 - 8", "In octets", Some("1,472 bytes")),
-        ("FRAME_BYTES_MAX", "1 + 1 << 2 * 5", "", Some("2 KiB")),
-        ("BATCH_LEN_MAX", "1024", "Datagrams", Some("1,024")),
-        ("CLIENT_BUCKETS", "1 << 20", "Each takes 16 octets", Some("1,048,576")),
-        ("LATE_MILLIS", "1_750", "", Some("1,750 ms")),
-        ("TIMEOUT_MS", "2_000", "", Some("2 s")),
-        ("PAUSE_SECONDS_MAX", "300", "", Some("5 min")),
-        ("LIFETIME", "Duration::from_secs(24 * 3600)", "", Some("24 h")),
-        ("WAITS", "[Duration::from_millis(5), Duration::from_secs(2),]", "", Some("5 ms, 2 s")),
-        ("ANOTHER", "OTHER_MAX * 2", "", None),
-        ("FRACTION", "0.5", "", None),
-        ("COMPARISON", "1 < 2", "", None),
-        ("NEGATIVE", "1 - 2", "", None),
-        ("OVERFLOW", "4 << 63", "", None),
-        ("TICK", "Duration::from_micros(5)", "", None),
-        ("WAITS", "[1, two()]", "", None),
+        ("CONFIG_BYTES_MAX", "256 << 20", Some("256 MiB")),
+        ("REPLY_BYTES_MAX", "1500 - 20 - 8", Some("1,472 bytes")),
+        ("FRAME_BYTES_MAX", "1 + 1 << 2 * 5", Some("2 KiB")),
+        ("BATCH_LEN_MAX", "1024", Some("1,024")),
+        ("CLIENT_BUCKETS", "1 << 20", Some("1,048,576")),
+        ("LATE_MILLIS", "1_750", Some("1,750 ms")),
+        ("TIMEOUT_MS", "2_000", Some("2 s")),
+        ("PAUSE_SECONDS_MAX", "300", Some("5 min")),
+        ("LIFETIME", "Duration::from_secs(24 * 3600)", Some("24 h")),
+        ("WAITS", "[Duration::from_millis(5), Duration::from_secs(2),]", Some("5 ms, 2 s")),
+        ("ANOTHER", "OTHER_MAX * 2", None),
+        ("FRACTION", "0.5", None),
+        ("COMPARISON", "1 < 2", None),
+        ("NEGATIVE", "1 - 2", None),
+        ("OVERFLOW", "4 << 63", None),
+        ("TICK", "Duration::from_micros(5)", None),
+        ("WAITS", "[1, two()]", None),
     ];
-    for (name, expression, doc, expected) in cases {
-        assert_eq!(quantity(name, &tokens(expression), doc).as_deref(), expected, "{expression}");
+    for (name, expression, expected) in cases {
+        assert_eq!(quantity(name, &tokens(expression)).as_deref(), expected, "{expression}");
     }
 }
 
@@ -503,7 +455,7 @@ fn events(program: &Program) -> (BTreeMap<String, Event>, BTreeMap<String, Strin
     let names: BTreeMap<String, String> = tables
         .iter()
         .flat_map(|table| constants(table))
-        .filter_map(|(name, value, _)| match value {
+        .filter_map(|(name, value)| match value {
             [Token::Text(value)] => Some((name.to_owned(), value.clone())),
             _ => None,
         })
@@ -596,10 +548,8 @@ fn unexplained_and_unused_events_are_rejected() -> Result<()> {
 /// The text that a page must have.
 #[derive(Debug)]
 pub(crate) struct GeneratedPage {
-    pub(crate) path: String,
-    pub(crate) text: String,
-    /// The environment variable that asks for the page to be written.
-    pub(crate) update_variable: &'static str,
+    path: String,
+    text: String,
 }
 
 impl GeneratedPage {
@@ -609,18 +559,18 @@ impl GeneratedPage {
              To regenerate it, see [Tests](../develop/tests.md#pages-that-are-generated).\n",
             body.trim_end()
         );
-        GeneratedPage { path: format!("docs/{name}.md"), text, update_variable: "UPDATE_DOCS" }
+        GeneratedPage { path: format!("docs/{name}.md"), text }
     }
 
     /// Never writes, so that a bad sample cannot replace the real page.
     pub(crate) fn compare(&self) -> Result<()> {
-        let GeneratedPage { path, text, update_variable } = self;
-        ensure!(read(path)? == *text, "{path} is stale: run with {update_variable}=1");
+        let GeneratedPage { path, text } = self;
+        ensure!(read(path)? == *text, "{path} is stale: run with UPDATE_DOCS=1");
         Ok(())
     }
 
     pub(crate) fn update_or_compare(&self) -> Result<()> {
-        if std::env::var_os(self.update_variable).is_some() {
+        if std::env::var_os("UPDATE_DOCS").is_some() {
             std::fs::write(root().join(&self.path), &self.text)?;
         }
         self.compare()
@@ -634,7 +584,7 @@ fn source_text_is_read_as_it_is_meant() {
     let read = tokens(source);
     assert_eq!(read[0], Token::Doc("One doc.".to_owned()));
     assert_eq!(read[1..4], [name("pub"), name("const"), name("A")]);
-    assert_eq!(constants(&read), [("A", &tokens("8 << 2")[..], "One doc.")]);
+    assert_eq!(constants(&read), [("A", &tokens("8 << 2")[..])]);
     assert!(read.contains(&Token::Text("x y".to_owned())), "{read:?}");
     assert_eq!(read.iter().filter(|token| matches!(token, Token::Text(_))).count(), 1);
 }

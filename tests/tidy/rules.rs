@@ -1,12 +1,17 @@
-//! Requirement IDs: each that stands at the code is proven by a test, and
-//! `docs/develop/rule-map.md` says where.
+//! Rule IDs: each one that the code cites has a test, and each requirement is either cited or listed
+//! as not met.
 
-use crate::deviations::{COMPLETE_GROUPS, DEVIATIONS};
-use crate::pages::GeneratedPage;
 use crate::samples::{assert_rejected, one_file};
 use crate::sources::{SourceFile, namespace_suites, read, rust_files};
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use std::collections::{BTreeMap, BTreeSet};
+
+/// The groups of `docs/develop/rules.md`: both leasequery drafts, RFC 4388, 6148, 6926 and 7724;
+/// RFC 2131 and BOOTP; the options of relay agents and clients; DHCPv6.
+const PROTOCOL_GROUPS: &[&str] = &["D", "L", "Q", "M", "B", "A", "H", "O", "V", "X", "Y", "Z"];
+
+/// The heading of the table of deviations, which ends that page.
+const NOT_MET: &str = "\n## Requirements that are not met\n";
 
 /// Where each ID stands: files of code, files of tests.
 type Places = BTreeMap<String, (BTreeSet<String>, BTreeSet<String>)>;
@@ -45,9 +50,7 @@ fn ids(comment: &str) -> Vec<String> {
         .flat_map(|text| text.split([',', ' ']))
         .filter(|id| {
             let Some((group, number)) = id.split_once('-') else { return false };
-            let known =
-                ["H", "L", "D", "Q", "M", "B", "A", "O", "V", "X", "Y", "Z", "AV"].contains(&group);
-            known
+            (group == "AV" || PROTOCOL_GROUPS.contains(&group))
                 && number.chars().any(|c| c.is_ascii_digit())
                 && number.chars().all(|c| c.is_ascii_alphanumeric())
         })
@@ -77,17 +80,18 @@ fn a_rule_without_a_test_is_rejected() {
 }
 
 fn check_requirements(rules: &str, files: &[SourceFile]) -> Result<()> {
+    let (rules, deviations) = rules.split_once(NOT_MET).context("no table of deviations")?;
     let required = rules.lines().filter_map(|line| line.strip_prefix("- **")?.split_once("**"));
     let required = required
         .map(|(id, _)| id)
-        .filter(|id| id.split_once('-').is_some_and(|(group, _)| COMPLETE_GROUPS.contains(&group)));
+        .filter(|id| id.split_once('-').is_some_and(|(group, _)| PROTOCOL_GROUPS.contains(&group)));
     let places = places(files);
     let mut count = 0;
     for id in required {
         count += 1;
         let stands =
             places.get(id).is_some_and(|(code, tests)| !code.is_empty() || !tests.is_empty());
-        let excused = DEVIATIONS.iter().any(|(deviation, _)| *deviation == id);
+        let excused = deviations.contains(&format!("\n| {id} | "));
         ensure!(stands != excused, "{id}: at the code or a test: {stands}, a deviation: {excused}");
     }
     ensure!(count > 350, "too few requirements were found: {count}");
@@ -96,48 +100,16 @@ fn check_requirements(rules: &str, files: &[SourceFile]) -> Result<()> {
 
 #[test]
 fn every_requirement_is_fulfilled_or_says_why_not() -> Result<()> {
-    check_requirements(&read("docs/reference/rules.md")?, &sources())
+    check_requirements(&read("docs/develop/rules.md")?, &sources())
 }
 
 #[test]
 fn unanswered_requirements_and_stale_deviations_are_rejected() {
     let check = |id: &str, source: &str| {
-        check_requirements(&format!("- **{id}** A rule."), &one_file("server/a.rs", source))
+        let page = format!("- **{id}** A rule.{NOT_MET}\n| H-2 | A reason. |");
+        check_requirements(&page, &one_file("server/a.rs", source))
     };
-    let (excused, _) = DEVIATIONS[0];
     assert_rejected(check("H-1", ""), "H-1: at the code or a test: false, a deviation: false");
-    assert_rejected(check(excused, &format!("// [{excused}]")), "true, a deviation: true");
+    assert_rejected(check("H-2", "// [H-2]"), "true, a deviation: true");
     assert_rejected(check("H-1", "// [H-1]"), "too few requirements");
-}
-
-fn rule_map(files: &[SourceFile]) -> GeneratedPage {
-    let mut map = String::from(
-        "# Rule map\n\nThis page shows where each rule is implemented and tested. The IDs are \
-         defined in [the rules](../reference/rules.md); `AV-` rules are defined in \
-         [Promises](promises.md).\n\n| ID | code | test |\n| --- | --- | --- |\n",
-    );
-    let list = |files: &BTreeSet<String>| {
-        files.iter().map(|file| format!("`{file}`")).collect::<Vec<_>>().join(" ")
-    };
-    for (id, (code, tests)) in places(files) {
-        map.push_str(&format!("| {id} | {} | {} |\n", list(&code), list(&tests)));
-    }
-    map.push_str("\n## Not fulfilled\n\n| ID | reason |\n| --- | --- |\n");
-    for (id, reason) in DEVIATIONS {
-        map.push_str(&format!("| {id} | {reason} |\n"));
-    }
-    let path = "docs/develop/rule-map.md".to_owned();
-    GeneratedPage { path, text: map, update_variable: "UPDATE_RULE_MAP" }
-}
-
-#[test]
-fn the_rule_map_is_current() -> Result<()> {
-    rule_map(&sources()).update_or_compare()
-}
-
-#[test]
-fn a_citation_that_the_rule_map_lacks_is_rejected() {
-    let mut files = sources();
-    files.extend(one_file("server/new.rs", "// [H-1]"));
-    assert_rejected(rule_map(&files).compare(), "is stale");
 }

@@ -20,7 +20,7 @@
 //! - `active`, with [`Resume`]: from when on changes are missing.
 //!
 //! `udp`, `connection`, `local_times`, `bulk`, `active` and `gaps` use sockets. The rules are
-//! those of role C in the groups D, L, Q, M, B, A and Y of `docs/reference/rules.md`.
+//! those of role C in the groups D, L, Q, M, B, A and Y of `docs/develop/rules.md`.
 //!
 //! A server may send wrong messages or fail in the middle of an answer. Its connection is then
 //! closed, the complete records count, and its [`ServerReport`] has the error. An address is

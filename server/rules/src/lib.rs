@@ -11,7 +11,7 @@
 //! dropped. So nothing of the request is copied.
 //!
 //! The rules are those of RFC 2131 section 4 and the documents that amend it. They are cited by
-//! their IDs in `docs/reference/rules.md`.
+//! their IDs in `docs/develop/rules.md`.
 //!
 //! Consider before a change:
 //! - The view of the ledger may be some milliseconds old, so a decision by it is only a proposal.

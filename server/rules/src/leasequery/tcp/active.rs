@@ -9,7 +9,7 @@
 //! and sends the bindings that changed since the requested time. Later changes are all sent. The
 //! bindings themselves have the times of their last change, so there is no separate history; the
 //! member only remembers which changes reached it late. The catch-up reaches back as far as is configured, so that all members answer alike. The rules are
-//! those of group A in `docs/reference/rules.md`, sections 6.2 to 6.5.
+//! those of group A in `docs/develop/rules.md`, sections 6.2 to 6.5.
 //!
 //! The clocks of members differ by up to the configured margin, and a commit takes some time. So a
 //! binding may have a time shortly before a base-time that was sent earlier. The catch-up must

@@ -2,7 +2,7 @@
 //! octets of the answers.
 //!
 //! One TCP port has two dialects of bulk leasequery, active leasequery and DHCPTLS (groups D, B and
-//! A of `docs/reference/rules.md`). Requestors may be slow, faulty or hostile, and an answer may be
+//! A of `docs/develop/rules.md`). Requestors may be slow, faulty or hostile, and an answer may be
 //! larger than memory. A connection over IPv6 has the messages of DHCPv6 instead (group Y).
 //!
 //! A [`LeasequeryConnection`] has neither a socket nor a clock. `receive` stores octets. `proceed`

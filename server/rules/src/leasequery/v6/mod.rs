@@ -1,5 +1,5 @@
 //! DHCPv6 leasequery: single (RFC 5007), bulk (RFC 5460) and active (RFC 7653). The rules are
-//! group Y of `docs/reference/rules.md`.
+//! group Y of `docs/develop/rules.md`.
 //!
 //! The ledger has one binding for each lease, but an answer describes a client with all its leases.
 //! So each query has three steps:
