@@ -167,10 +167,10 @@ check "that of IPv4 does not" within 10 relay ask status
 check "but it fails the health check" fails_with 'DHCPv4 source guard: OPEN' relay ask status --check
 relay stop
 
-# The recipe of docs/reference/relay.md.
+# The recipe of docs/operate/concentrator.md.
 ./lab.sh plug server1 lan0 clients
 inside server1 ip address add 2001:db8:1::5/64 dev lan0 nodad
-sed -n '/^## Run on the DHCP server/,/^```$/p' ../../docs/reference/relay.md |
+sed -n '/^## Run on the DHCP server/,/^```$/p' ../../docs/operate/concentrator.md |
   sed -e '1,/^```/d' -e '$d' -e "/^servers/a state_dir = '$STATE/local'" >"$WORK/local.toml"
 grep -v source_port "$WORK/local.toml" >"$WORK/conflict.toml"
 check "on the server's machine, the error suggests a source port" \

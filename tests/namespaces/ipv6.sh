@@ -2,7 +2,7 @@
 # ipv6.sh: five real DHCPv6 clients on each of three links of a pair, as docs/operate/ipv6.md says.
 #
 # Usage: ipv6.sh [direct] [dhcrelay] [concentrator]     (default: all, side by side)
-# The servers have only [dhcp6], the firewall of requirements.md, and the privileges of their service.
+# The servers have only [dhcp6], the firewall of scale.md, and the privileges of their service.
 # Checks: each client gets an address and a prefix. It renews both while either server is killed, while
 # the pair is partitioned, and after an interface was replaced. It never rebinds, and never has others.
 # tshark accepts every reply. Replies to absent hosts get only a part of the send buffer.
@@ -57,7 +57,7 @@ chmod +x "$LEASEHOLD_BIN"
 for number in 1 2; do
   folder=$STATE/server$number
   install -d -o nobody "$folder"
-  example requirements nft | inside "server$number" nft --file -
+  example scale nft | inside "server$number" nft --file -
   cat >"$folder/member.toml" <<TOML
 member = { id = $number, name = "server$number", data_dir = "$folder/data" }
 peer = { listen = "192.0.2.$number:6747" }

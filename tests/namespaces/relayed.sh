@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# relayed.sh: three members behind ISC dhcrelay, as docs/operate/relay-agents.md and requirements.md say.
+# relayed.sh: three members behind ISC dhcrelay, as docs/operate/relay-agents.md and scale.md say.
 #
 # Usage: relayed.sh
 # Checks: the subnet, the relay agent and the firewall of these pages work. A burst of replies reaches
@@ -21,7 +21,7 @@ prepare_lab relayed memory
 ../install-packages.sh monitoring
 ./lab.sh up
 
-for place in server1 server2 witness; do example requirements nft | inside $place nft --file -; done
+for place in server1 server2 witness; do example scale nft | inside $place nft --file -; done
 export NETWORK=$WORK/network.toml
 {
   example relay-agents "toml network"

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-/// An inherent limit of leasequery (docs/operate/failures.md). The sixth limit, two devices with one
+/// An inherent limit of leasequery (docs/operate/failover.md). The sixth limit, two devices with one
 /// MAC address on one line, does not occur: the oracle takes them for one client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Excuse {

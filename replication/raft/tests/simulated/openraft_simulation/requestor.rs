@@ -28,7 +28,7 @@ const QUORUM_LOSS_MILLIS: u64 = 2_000;
 /// Every gap ends within this much uninterrupted service with a quorum.
 const GAP_MILLIS_MAX: u64 = 150_000;
 
-/// The inherent limits of docs/operate/failures.md, within which a wrong answer is no failure. The
+/// The inherent limits of docs/operate/failover.md, within which a wrong answer is no failure. The
 /// sixth does not occur, because no two clients share a MAC address.
 #[derive(Clone, Copy, Debug)]
 enum Excuse {
