@@ -248,7 +248,6 @@ page docs/operate/hosts.md "Reservations in network.toml"
 before=$(on a leasehold host history modem-7 --output json | jq '.[0].revision')
 page docs/operate/hosts.md "Reservation history and rollback" "31007=$before"
 
-page docs/operate/install.md "Add a second server"
 machine b package
 machine witness package
 page docs/operate/pair.md "Add the members"
@@ -257,7 +256,6 @@ page docs/operate/pair.md "Verify the cluster"
 # The port opens to other machines.
 open_port() { on "$1" sed -i 's/^listen = "127.0.0.1:6780"/listen = "0.0.0.0:6780"/' /etc/leasehold/member.toml; }
 open_port a
-page docs/operate/pair.md "Enable remote administration"
 page docs/operate/install.md "Open the console remotely"
 page docs/operate/admin-port.md "Remote access"
 page docs/operate/certificates.md "Certificates"
@@ -334,7 +332,7 @@ page docs/operate/failures.md "Replace a failed server"
 wipe b
 run b "leasehold setup eth1 --join 192.0.2.1:6747"
 lose 4
-page docs/operate/install.md "Replace a failed server"
+page docs/operate/failures.md "Replace a failed server"
 wipe b
 run b "leasehold setup eth1 --join 192.0.2.1:6747 --id 5"
 page docs/operate/maintenance.md "Decommission a server"
