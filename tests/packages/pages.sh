@@ -166,6 +166,7 @@ page docs/operate/admin-port.md "Tokens and roles"
 page docs/reference/api.md "HTTP API"
 shows "\"$address\""
 page docs/operate/console.md "Web console"
+page docs/reference/values.md "Imported and existing leases"
 
 # A client that comes while somebody looks.
 new_client() {
