@@ -57,6 +57,7 @@ mod packets;
 mod prefix_delegation;
 mod proxy;
 mod query_times;
+mod radius_accounting;
 mod readme;
 mod reconciliation;
 mod reconciliation6;

@@ -213,7 +213,7 @@ const FOREIGN: &[(&str, &[&str])] = &[
     ("abol-core", &["server-radius"]),
     ("libloading", &["server-kerberos"]),
     ("hmac", &["server-wire", "server-dns", "ops-daemon", "ops-console"]),
-    ("md-5", &["server-wire", "server-dns"]),
+    ("md-5", &["server-wire", "server-dns", "tests"]),
 ];
 
 /// The pure crates, and everything foreign that they may use when they run.

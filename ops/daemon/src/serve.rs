@@ -12,7 +12,7 @@ use crate::data_directory::DataDirectory;
 use crate::disk_space::DiskSpace;
 use crate::error::ServeError;
 use crate::feed::console_records::{self, ConsoleRecords};
-use crate::feed::{lease_log, member_events, webhooks};
+use crate::feed::{lease_log, member_events, radius_accounting, webhooks};
 use crate::http::auth::callers::Callers;
 use crate::http::auth::oidc::SingleSignOn;
 use crate::http::auth::token_keeper;
@@ -148,6 +148,7 @@ pub async fn serve(
     let records = Arc::new(ConsoleRecords::new(replies));
     let offers = Arc::new(OfferTable::new(OfferLimits::default()));
     let radius_access = Arc::new(Access::new(running.member.clone(), Arc::clone(&offers)));
+    let radius_accounting = Arc::new(radius_accounting::of(&running));
     let sources = Sources {
         running: running.clone(),
         records: Arc::clone(&records),
@@ -233,6 +234,7 @@ pub async fn serve(
         admin_runtime.spawn(exchange::run(shared, running.clone())),
         admin_runtime.spawn(Arc::clone(&record_files).run()),
         admin_runtime.spawn(webhooks::run(running.clone())),
+        admin_runtime.spawn(radius_accounting.run()),
         admin_runtime.spawn(history::copy::run(running.clone())),
         admin_runtime.spawn(history::repair::run(running.clone())),
         admin_runtime.spawn(console_records::count(records.clone())),

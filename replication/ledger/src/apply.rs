@@ -307,6 +307,10 @@ impl<T: LedgerTable> Applying<'_, T> {
             Command::SetInitialDuid(duid) => {
                 Ok(Outcome::Done { count: self.table.globals_mut().set_initial_duid(duid).into() })
             }
+            Command::AdvanceAccounting(progress) => {
+                let advances = self.table.globals_mut().advance_accounting(progress);
+                Ok(Outcome::Done { count: u64::from(advances) })
+            }
             Command::SetKerberosFaults { key, faults } => {
                 let is_set = self.table.globals_mut().set_kerberos_faults(*key, faults);
                 Ok(Outcome::Done { count: is_set.into() })

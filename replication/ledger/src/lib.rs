@@ -37,6 +37,7 @@ pub use apply::{
     ConfigPreview, Displacement, apply, may_adopt, may_announce_import, may_bind, may_import,
     may_promise, may_transfer, new_conflict,
 };
+pub use cluster::accounting::{AccountedPeriod, AccountingProgress, AccountingState};
 pub use cluster::buckets::{BUCKETS_LEN, BucketMap, bucket_of};
 pub use cluster::console_sessions::{ConsoleSession, ConsoleSessions};
 pub use cluster::drain_plan::DrainPlan;

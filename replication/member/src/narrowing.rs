@@ -118,6 +118,7 @@ impl Narrowing {
             | Command::EndConsoleSessions(_)
             | Command::AddAuthorityNames(_)
             | Command::RecordTokenUses(_)
+            | Command::AdvanceAccounting(_)
             | Command::AdvanceHook { .. } => {}
         }
     }

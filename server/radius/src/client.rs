@@ -170,6 +170,11 @@ impl ClientCache {
         ClientCache { servers_of, cached: Mutex::default() }
     }
 
+    /// Forgets the client.
+    pub(crate) fn clear(&self) {
+        *self.cached.lock() = None;
+    }
+
     /// Returns the client. The ledger must not be locked.
     pub(crate) fn get<S: StateMachineStore>(
         &self,

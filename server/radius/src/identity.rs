@@ -2,7 +2,7 @@
 
 use crate::packet::{Attributes, VALUE_LEN_MAX, attribute};
 use replication_ledger::{
-    Globals, HostScope, MacFormat, RadiusSettings, ReservationKey, VpnAddress,
+    Globals, HardwareAddress, HostScope, MacFormat, RadiusSettings, ReservationKey, VpnAddress,
 };
 use server_rules::radius::Subscriber;
 use std::net::IpAddr;
@@ -22,32 +22,49 @@ pub fn user_name(key: &ReservationKey, settings: &RadiusSettings) -> String {
     }
 }
 
-/// Returns the attributes that identify the subscriber, its place and this cluster. Returns `None`
-/// if the user name is too long for RADIUS: a shortened one could name another subscriber.
+/// Returns `None` if the user name is too long for RADIUS: a shortened one could name another
+/// subscriber.
+pub(crate) fn sendable_user_name(
+    key: &ReservationKey,
+    settings: &RadiusSettings,
+) -> Option<String> {
+    Some(user_name(key, settings)).filter(|name| name.len() <= VALUE_LEN_MAX)
+}
+
+/// Returns the attributes of an Access-Request that identify the subscriber, its place and this
+/// cluster. Returns `None` if the user name is too long.
 pub(crate) fn attributes(
     subscriber: &Subscriber,
     globals: &Globals,
     settings: &RadiusSettings,
 ) -> Option<Attributes> {
     let mut attributes = Attributes::default();
-    let name =
-        Some(user_name(&subscriber.key, settings)).filter(|name| name.len() <= VALUE_LEN_MAX);
-    attributes.add(attribute::USER_NAME, name?);
+    attributes.add(attribute::USER_NAME, sendable_user_name(&subscriber.key, settings)?);
+    add_place(&mut attributes, &subscriber.hardware, &subscriber.circuit_id, settings);
+    if let Some(id) = subnet_id(subscriber, globals) {
+        attributes.add(attribute::NAS_PORT, id.to_be_bytes());
+    }
+    Some(attributes)
+}
+
+/// Adds the attributes that name this cluster, the client's port and its device.
+pub(crate) fn add_place(
+    attributes: &mut Attributes,
+    hardware: &HardwareAddress,
+    circuit_id: &[u8],
+    settings: &RadiusSettings,
+) {
     match settings.nas_address {
         IpAddr::V4(address) => attributes.add(attribute::NAS_IP_ADDRESS, address.octets()),
         IpAddr::V6(address) => attributes.add(attribute::NAS_IPV6_ADDRESS, address.octets()),
     }
     attributes.add(attribute::NAS_IDENTIFIER, &settings.nas_identifier);
-    if let Some(id) = subnet_id(subscriber, globals) {
-        attributes.add(attribute::NAS_PORT, id.to_be_bytes());
-    }
-    let port = text_or_hexadecimal(&subscriber.circuit_id);
+    let port = text_or_hexadecimal(circuit_id);
     if port.len() <= VALUE_LEN_MAX {
         attributes.add(attribute::NAS_PORT_ID, port);
     }
-    let mac = mac_text(subscriber.hardware.octets(), &settings.mac_format);
-    attributes.add(attribute::CALLING_STATION_ID, mac);
-    Some(attributes)
+    attributes
+        .add(attribute::CALLING_STATION_ID, mac_text(hardware.octets(), &settings.mac_format));
 }
 
 fn subnet_id(subscriber: &Subscriber, globals: &Globals) -> Option<u32> {

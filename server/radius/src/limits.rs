@@ -39,3 +39,38 @@ pub const UNUSUAL_SAMPLE_INTERVAL: Duration = Duration::from_secs(15);
 
 /// The maximum number of addresses, prefixes, pools or Class attributes that are used from one reply.
 pub const VALUES_PER_ATTRIBUTE_MAX: usize = 8;
+
+/// The maximum number of Accounting-Requests that wait for a reply.
+pub const ACCOUNTING_IN_FLIGHT_MAX: usize = 64;
+/// The maximum number of unacknowledged records in memory. Further events wait on the disk.
+pub const OUTBOX_LEN_MAX: usize = 4096;
+/// The number of attempts after which a record is given up, if the servers acknowledge others.
+pub const IGNORED_ATTEMPTS_MAX: u32 = 20;
+/// The maximum number of such ignored records in flight.
+pub const IGNORED_IN_FLIGHT_MAX: usize = 16;
+/// The maximum number of ignored records that are kept. Further ones are given up at once.
+pub const IGNORED_RECORDS_MAX: usize = 1024;
+/// An ignored record is given up early if more records of its address wait for it.
+pub const IGNORED_QUEUE_LEN_MAX: usize = 64;
+/// The maximum number of events that are read at once.
+pub const EVENT_BATCH_LEN: usize = 512;
+/// The longest wait for events that a new leader is still copying. They then count as lost.
+pub const EVENT_COPY_WAIT_SECONDS: u32 = 600;
+/// The interval at which a silent accounting server gets a record first.
+pub const SUSPECT_TEST_INTERVAL: Duration = Duration::from_secs(10);
+
+/// The pause between two steps of a scan of the leases or hosts.
+pub const SCAN_INTERVAL: Duration = Duration::from_millis(100);
+/// The maximum number of leases or hosts that are read per lock acquisition.
+pub const SCAN_LEN: usize = 2048;
+/// The maximum number of accounting records from one step of a scan.
+pub const SCAN_RECORDS_MAX: usize = 256;
+/// The shortest time between the beginnings of two scans for Interim-Updates.
+pub const INTERIM_PASS_SECONDS: u32 = 60;
+
+/// The time without a lease after which a RADIUS host is removed.
+pub const UNUSED_HOST_SECONDS: u32 = 86_400;
+/// The pause between two scans for unused hosts.
+pub const HOST_PASS_SECONDS: u32 = 600;
+/// The maximum number of hosts that one step of a scan removes.
+pub const HOST_REMOVALS_MAX: usize = 128;

@@ -3,7 +3,7 @@
 use radius_tokio::message_authenticator::{self, Verification};
 use radius_tokio::{Code, PacketBuffer, authenticator};
 
-/// The types of the attributes that we send or read (RFC 2865, 2869, 3162, 4818 and 6911).
+/// The types of the attributes that we send or read (RFC 2865, 2866, 2869, 3162, 4818 and 6911).
 pub(crate) mod attribute {
     pub(crate) const USER_NAME: u8 = 1;
     pub(crate) const USER_PASSWORD: u8 = 2;
@@ -15,6 +15,12 @@ pub(crate) mod attribute {
     pub(crate) const SESSION_TIMEOUT: u8 = 27;
     pub(crate) const CALLING_STATION_ID: u8 = 31;
     pub(crate) const NAS_IDENTIFIER: u8 = 32;
+    pub(crate) const ACCT_STATUS_TYPE: u8 = 40;
+    pub(crate) const ACCT_DELAY_TIME: u8 = 41;
+    pub(crate) const ACCT_SESSION_ID: u8 = 44;
+    pub(crate) const ACCT_SESSION_TIME: u8 = 46;
+    pub(crate) const ACCT_TERMINATE_CAUSE: u8 = 49;
+    pub(crate) const EVENT_TIMESTAMP: u8 = 55;
     pub(crate) const NAS_PORT_ID: u8 = 87;
     pub(crate) const FRAMED_POOL: u8 = 88;
     pub(crate) const NAS_IPV6_ADDRESS: u8 = 95;

@@ -412,7 +412,32 @@ fn samples_with_radius(version: Version) -> Vec<(&'static str, Vec<u8>)> {
     let key = ledger::ReservationKey::RemoteId(b"modem"[..].into());
     let host =
         ledger::Host { radius: Some(Box::new(record)), ..ledger::Host::new("radius", [key]) };
+    let progress = ledger::AccountingProgress {
+        acknowledged: ledger::EventId::after(ledger::Timestamp(9000), 9),
+        scanned_until: Some(ledger::Timestamp(8000)),
+        lost_until: ledger::EventId::after(ledger::Timestamp(7000), 7),
+        abandoned: 3,
+    };
+    let period = |until| ledger::AccountedPeriod { since: ledger::Timestamp(5000), until };
+    let prefix6 = ledger::Prefix6::new([0x2001, 0xdb8, 0, 0, 0, 0, 0, 0].into(), 64);
+    let accounting = ledger::AccountingState {
+        since: ledger::Timestamp(4000),
+        subnets: [
+            ((ledger::VpnNumber(0), settings.subnets[0].prefix.into()), period(None)),
+            ((ledger::VpnNumber(1), prefix6.into()), period(Some(ledger::Timestamp(6000)))),
+        ]
+        .into(),
+        progress,
+        losses: 2,
+        last_loss_at: Some(ledger::Timestamp(7500)),
+    };
+    let globals = ledger::Globals { version, accounting: Some(accounting), ..globals() };
+    let mut batch = batch();
+    batch.proposals[0].commands = vec![ledger::Command::AdvanceAccounting(progress)];
+    let encode_commands = |batch: &Batch| encode_batch(version, batch).expect("encodes");
     vec![
+        ("radius-commands", sample(batch, encode_commands, decode_batch)),
+        ("radius-globals", sample(globals, encode_globals, decode_globals)),
         ("radius-host", sample(host, |host| encode_host(version, host), decode_host)),
         ("radius-settings", sample(settings, |all| encode_settings(version, all), decode_settings)),
     ]

@@ -7,6 +7,7 @@
 use super::stored::{Reader, Stored, TooNew, Unreadable, Writer, plain};
 use super::tagged::{Fields, Row, fields, row, variants};
 use super::v6;
+use replication_ledger::{AccountedPeriod, AccountingProgress, AccountingState, HostScope};
 use replication_ledger::{
     ActiveLeasequerySettings, AddressRange, Allocation, AnnouncedImport, Assertion,
     AuthenticationProtocol, Authoritative, AutoPartnerDown, Batch, Bind, Boot, BootpService,
@@ -48,7 +49,7 @@ fields! {
         since 8: 28 recent_ends, 29 join_tokens, 30 drain_plans, 31 console_sessions,
             32 authority_names, 33 initial_duid, 34 transferred, 35 subnet_ids,
             36 kerberos_faults;
-        since 9: 37 open_conflicts, 38 former_holders;
+        since 9: 37 open_conflicts, 38 former_holders, 39 accounting;
     }
     ConfiguredKeys { since 7: 1 pools, 2 reservations; }
     AnnouncedImport { since 7: 1 index, 2 until, 3 ranges; }
@@ -82,6 +83,9 @@ fields! {
             11 admits_all_if_unreachable, 12 reject_limit_percent, 13 interim_seconds;
     }
     MacFormat { since 9: 1 separator, 2 is_upper_case; }
+    AccountingState { since 9: 1 since, 2 subnets, 3 progress, 4 losses, 5 last_loss_at; }
+    AccountedPeriod { since 9: 1 since, 2 until; }
+    AccountingProgress { since 9: 1 acknowledged, 2 scanned_until, 3 lost_until, 4 abandoned; }
     RadiusRecord {
         since 9: 1 hardware, 2 circuit_id, 3 session_seconds, 4 class_attributes, 5 ignored;
     }
@@ -276,8 +280,10 @@ variants! {
             47 SetKerberosFaults { key, faults };
         since 9:
             48 ReleaseMoved { address, client, base_index },
-            49 DeleteLease { address, client, cltt };
+            49 DeleteLease { address, client, cltt },
+            50 AdvanceAccounting(progress);
     }
+    HostScope { since 9: 0 Vpn, 1 Subnet(prefix), 2 Subnet6(prefix); }
     TakeOver { since 7: 0 Nothing, 1 Dhcpd, 2 Unowned, 3 All; }
     ClassFamily { since 7: 0 Ipv4, 1 Ipv6, 2 All; }
     IdentifyBy { since 7: 0 Duid, 1 Mac, 2 RemoteId, 3 SubscriberId, 4 InterfaceId; }

@@ -1,4 +1,4 @@
-//! The consumers of committed events: webhooks, the lease log and the records of the console.
+//! The consumers of committed events: webhooks, accounting, the lease log and the console's records.
 
 pub(crate) mod console_records;
 pub(crate) mod dhcpd_log;
@@ -6,5 +6,6 @@ pub(crate) mod event_reader;
 mod hook_request;
 pub(crate) mod lease_log;
 pub(crate) mod member_events;
+pub(crate) mod radius_accounting;
 pub(crate) mod recent_events;
 pub(crate) mod webhooks;

@@ -764,6 +764,16 @@ pub const EVENTS: &[(&str, &str)] = &[
                            cluster; see `reason`.",
     ),
     (
+        "radius_accounting_abandoned",
+        "Gave up an accounting record that the RADIUS servers ignored while they acknowledged others. \
+         Their log should have the reason. The fields have what is needed to enter it by hand.",
+    ),
+    (
+        "radius_accounting_lost",
+        "The events between `after` and `until` were deleted, or were not restored, before RADIUS \
+         accounting had read them. Their Starts and Stops are missing. `history` may have the leases.",
+    ),
+    (
         "radius_server_down",
         "A RADIUS server has sent no valid reply for 6 seconds; see `reason`. If no other server \
          replies, `radius.unreachable` decides about new clients. Known subscribers are still served.",

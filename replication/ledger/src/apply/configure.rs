@@ -62,6 +62,7 @@ pub(super) fn configure<T: LedgerTable>(
     let taken = |url: &String| globals.hooks.get(url).copied().unwrap_or(now);
     let urls = settings.hooks.iter().map(|hook| hook.url.clone());
     globals.hooks = urls.map(|url| (url.clone(), taken(&url))).collect();
+    globals.configure_accounting(&settings, now);
     let revision = settings.as_revision();
     (globals.settings, globals.spaces, globals.configured_keys) = (settings, spaces, keys);
     globals.assign_subnet_ids();

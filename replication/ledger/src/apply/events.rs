@@ -21,7 +21,8 @@ impl<T: LedgerTable> Applying<'_, T> {
             self.lease_ended(bind.address);
             return false;
         }
-        let stays = known.has_holder(&bind.client, &bind.hardware, &bind.details);
+        let stays = known.has_holder(&bind.client, &bind.hardware, &bind.details)
+            && !self.table.globals().changes_accounted_name(known, bind.giaddr, &bind.details);
         if !stays {
             let holding = Holding::of(known, self.now, &self.table.globals().wall_clock);
             self.record_end(holding, LeaseEnd::Moved);

@@ -162,6 +162,8 @@ pub struct Globals {
     pub open_conflicts: BTreeMap<LeaseKey, Timestamp>,
     /// The devices that were replaced or have moved, each with the end of its promise [AV-Q16].
     pub former_holders: BTreeMap<(LeaseKey, ClientKey), Timestamp>,
+    /// The state of RADIUS accounting, if that is configured.
+    pub accounting: Option<crate::AccountingState>,
 }
 
 impl Globals {

@@ -1,5 +1,6 @@
 //! The state of the cluster: members, client buckets and partner-down.
 
+pub(crate) mod accounting;
 pub(crate) mod buckets;
 pub(crate) mod console_sessions;
 pub(crate) mod drain_plan;

@@ -321,6 +321,8 @@ pub enum Command {
         /// The faults. Empty if authentication works.
         faults: Vec<crate::KerberosFault>,
     },
+    /// Records how far RADIUS accounting has come.
+    AdvanceAccounting(crate::AccountingProgress),
     /// Like `Release`, for a device that has moved to another address and did not answer a probe at
     /// this one [AV-Q16].
     ReleaseMoved {

@@ -110,6 +110,7 @@ pub(crate) fn who_proposes(command: &Command) -> Proposes {
         | Command::RecordDnsResult { .. }
         | Command::UpdateNames(_)
         | Command::SetKerberosFaults { .. }
+        | Command::AdvanceAccounting(_)
         | Command::AdvanceHook { .. }
         | Command::ChangeHosts { .. }
         | Command::AddTokens { .. }

@@ -67,10 +67,12 @@ impl<T: LedgerTable> Applying<'_, T> {
     ) -> Option<HeldSince> {
         let held = before.filter(|before| before.has_open_holding())?;
         let clock = &self.table.globals().wall_clock;
+        let (giaddr, details) = (arrived.record.giaddr, &arrived.record.details);
+        let is_renamed = self.table.globals().changes_accounted_name(held, giaddr, details);
         let end = match arrived.span {
             None if held.client == arrived.record.client => return Some(held.held_since),
             None => clock.wall_of(arrived.since),
-            Some(span) if arrived.is_of(held) || !is_newer => {
+            Some(span) if (arrived.is_of(held) && !is_renamed) || !is_newer => {
                 self.keep_uncovered(arrived, span, held);
                 return Some(held.held_since.with_ending(Ending::WithBinding));
             }
