@@ -277,15 +277,17 @@ impl<'v, V: LedgerView> Builder<'v, V> {
         if other.name == self.host.name {
             return Ok(());
         }
-        // The same key on another link is the same subscriber, who has moved.
-        let is_outdated =
-            other.radius.is_some() && (other.is_blocked || other.keys == self.host.keys);
-        if !is_outdated {
+        let change = if other.radius.is_some() && other.is_blocked {
+            replacement(other, without_leases(other))
+        } else if other.radius.is_some() && other.keys == self.host.keys {
+            // The subscriber has moved here from another link. If it returns, RADIUS is asked again.
+            HostChange { name: other.name.clone(), replaces: version_of(other), host: None }
+        } else {
             self.plan.rivals.extend(Subscriber::of_host(other, self.settings()));
             return Err(format!("it belongs to the host {}", other.name));
-        }
-        if self.plan.changes.iter().all(|change| change.name != other.name) {
-            self.plan.changes.push(replacement(other, without_leases(other)));
+        };
+        if !self.plan.changes.contains(&change) {
+            self.plan.changes.push(change);
         }
         Ok(())
     }
@@ -321,3 +323,6 @@ fn without_leases(host: &Host) -> Host {
     }
     host
 }
+
+#[cfg(test)]
+mod tests;
