@@ -12,6 +12,7 @@ static TARGET: LazyLock<fn(&[u8]) -> bool> = LazyLock::new(|| {
         server_guard::fuzz::TARGETS,
         server_relay::fuzz::TARGETS,
         server_dns::fuzz::TARGETS,
+        server_radius::fuzz::TARGETS,
         storage::fuzz::TARGETS,
         replication_raft::fuzz::TARGETS,
         ops_config::fuzz::TARGETS,

@@ -25,6 +25,8 @@ mod metrics;
 mod packet;
 mod removal;
 
+#[cfg(any(test, fuzzing))]
+pub use access::fuzz;
 pub use access::{Access, AccessReport, UnusualRejects};
 pub use accounting::{Accounting, AccountingReport};
 pub use health::{Fault, ServerReport};

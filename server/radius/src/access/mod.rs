@@ -2,6 +2,8 @@
 
 mod answer;
 mod check;
+#[cfg(any(test, fuzzing))]
+pub mod fuzz;
 mod plan;
 mod queue;
 mod reject_guard;
