@@ -325,6 +325,9 @@ impl World {
         if self.has_ipv6 {
             settings.ipv6 = network::settings(variant % 5, self.valid_seconds());
         }
+        if self.has_radius {
+            crate::radius::enable(&mut settings);
+        }
         self.propose(me, vec![Command::Configure { replaces_revision, settings }]);
     }
 

@@ -400,6 +400,7 @@ impl World {
         // RFC 2131 §4.4.1: the client counts from its request. In DHCPv6 it counts from the reply.
         let begin = if address.ipv6().is_some() { now } else { requested_at };
         self.counts.leases6 += u64::from(address.ipv6().is_some());
+        self.count_radius_lease(me, address);
         let promise = Promise {
             client: self.clients[client].key.clone(),
             requested_at,

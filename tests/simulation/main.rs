@@ -65,6 +65,7 @@ mod oracle;
 mod outages;
 mod packets;
 mod ports;
+mod radius;
 mod raft;
 mod service;
 mod stories;
@@ -94,6 +95,8 @@ const STEPS_PER_STIR: usize = 100;
 const STEPS_PER_OUTAGE: usize = 60;
 /// In runs with ports, the average number of steps between two exchanges of devices.
 const STEPS_PER_SWAP: usize = 50;
+/// The average number of steps between two Access-Accepts.
+const STEPS_PER_ACCEPT: usize = 25;
 /// How often a story is played in one run.
 const STORY_PLAYS: usize = 2;
 /// Steps after each story.
@@ -118,12 +121,15 @@ struct Run {
     has_outages: bool,
     /// True if IPv4 addresses belong to ports. It needs [`Run::has_packets`].
     has_ports: bool,
+    /// True if RADIUS assigns and moves addresses. It needs [`Run::has_packets`].
+    has_radius: bool,
 }
 
 impl Run {
     /// `SIMULATE_HOSTS=1` sets [`Run::has_hosts`], and `SIMULATE_PACKETS=1` [`Run::has_packets`].
     /// `SIMULATE_IPV6=1` sets [`Run::has_ipv6`], and `SIMULATE_CHURN=1` [`Run::has_churn`].
     /// `SIMULATE_OUTAGES=1` sets [`Run::has_outages`], and `SIMULATE_PORTS=1` [`Run::has_ports`].
+    /// `SIMULATE_RADIUS=1` sets [`Run::has_radius`].
     fn new(seed: u64, story: Option<Story>) -> Run {
         let is_set = |name| number(name, 0) == 1;
         Run {
@@ -148,6 +154,7 @@ impl Run {
             has_churn: is_set("SIMULATE_CHURN"),
             has_outages: is_set("SIMULATE_OUTAGES"),
             has_ports: is_set("SIMULATE_PORTS") || matches!(story, Some(Story::Port(_))),
+            has_radius: is_set("SIMULATE_RADIUS"),
         }
     }
 
@@ -162,6 +169,9 @@ impl Run {
         if self.has_ports {
             let story = if let Some(Story::Port(story)) = self.story { Some(story) } else { None };
             world.begin_ports(Declaration::of(self.seed, story));
+        }
+        if self.has_radius {
+            world.begin_radius();
         }
         world.begin_queries(self.seed);
         match self.story {
@@ -182,6 +192,9 @@ impl Run {
                     }
                     if self.has_ports && world.draws.one_in(STEPS_PER_SWAP) {
                         world.swap_any_ports();
+                    }
+                    if self.has_radius && world.draws.one_in(STEPS_PER_ACCEPT) {
+                        world.accept_any_subscriber();
                     }
                     if self.has_outages && world.draws.one_in(STEPS_PER_OUTAGE) {
                         world.cause_any_outage();
@@ -218,6 +231,7 @@ impl Run {
             has_churn,
             has_outages,
             has_ports,
+            has_radius,
         } = self;
         let story = story.map(Story::name);
         let mut named =
@@ -240,6 +254,9 @@ impl Run {
         if has_ports {
             named.push_str("SIMULATE_PORTS=1 ");
         }
+        if has_radius {
+            named.push_str("SIMULATE_RADIUS=1 ");
+        }
         let with = VARIANTS.into_iter().zip([
             has_hosts,
             has_packets,
@@ -247,6 +264,7 @@ impl Run {
             has_churn,
             has_outages,
             has_ports,
+            has_radius,
         ]);
         let with =
             String::from_iter(with.filter(|(_, has)| *has).flat_map(|(name, _)| [" +", name]));
@@ -263,7 +281,7 @@ impl Run {
     fn parse(line: &str) -> Option<Run> {
         let mut words = line.split(" +");
         let (line, with) = (words.next()?, Vec::from_iter(words));
-        let [has_hosts, has_packets, has_ipv6, has_churn, has_outages, has_ports] =
+        let [has_hosts, has_packets, has_ipv6, has_churn, has_outages, has_ports, has_radius] =
             VARIANTS.map(|name| with.contains(&name));
         let (story, seed) = match line.split_once(' ') {
             Some((name, seed)) => (Some(Story::named(name)?), seed),
@@ -278,12 +296,13 @@ impl Run {
             has_churn,
             has_outages,
             has_ports,
+            has_radius,
         })
     }
 }
 
 /// The names of the variants of a [`Run`] in seeds.txt.
-const VARIANTS: [&str; 6] = ["hosts", "packets", "ipv6", "churn", "outages", "ports"];
+const VARIANTS: [&str; 7] = ["hosts", "packets", "ipv6", "churn", "outages", "ports", "radius"];
 
 /// The sizes for `make test`. `make simulate` starts with the same seeds, and goes much further.
 const STEPS: u64 = 1_000_000;
@@ -419,6 +438,7 @@ fn every_invariant_holds_with_both_families() {
         has_churn: false,
         has_outages: false,
         has_ports: false,
+        has_radius: false,
     };
     let runs = (first..).map(|seed| run(seed, None));
     let counts = run_all(runs, number("SIMULATE_STEPS", STEPS) / 2);
@@ -441,6 +461,7 @@ fn every_invariant_holds_under_churn() {
         has_churn: true,
         has_outages: false,
         has_ports: false,
+        has_radius: false,
     };
     let runs = (number("SIMULATE_FIRST", 1)..).map(run);
     let counts = run_all(runs, number("SIMULATE_STEPS", STEPS) / 4);
@@ -459,6 +480,7 @@ fn every_invariant_holds_during_outages() {
         has_churn: true,
         has_outages: true,
         has_ports: false,
+        has_radius: false,
     };
     let runs = (number("SIMULATE_FIRST", 1)..).map(run);
     let Counts { queries, .. } = run_all(runs, number("SIMULATE_STEPS", STEPS) / 4);
@@ -480,6 +502,21 @@ fn every_invariant_holds_while_devices_change_ports() {
         assert!(counts.port_conflicts > 0, "{story:?} never reaches its conflict");
         assert!(story != PortStory::MovedDeviceIgnoresProbes || counts.vacated_ports > 0);
     }
+}
+
+/// RADIUS assigns an address twice, or moves it to another subscriber, in both families.
+#[test]
+fn every_invariant_holds_while_radius_moves_addresses() {
+    let run = |seed| Run {
+        has_radius: true,
+        has_packets: true,
+        has_ipv6: seed % 3 != 0,
+        has_hosts: seed % 4 == 0,
+        ..Run::new(seed, None)
+    };
+    let runs = (number("SIMULATE_FIRST", 1)..).map(run);
+    let counts = run_all(runs, number("SIMULATE_STEPS", STEPS) / 4);
+    assert!(counts.radius_leases.iter().all(|count| *count > 0), "{counts:?}");
 }
 
 /// `SIMULATE_FIRST` sets the first seed, and `SIMULATE_STORY_SEEDS` the number of seeds for each

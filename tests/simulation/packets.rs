@@ -204,6 +204,7 @@ impl World {
         let now = self.now;
         self.nodes[me].update_journal(now);
         let mut offers = std::mem::take(&mut self.nodes[me].offers);
+        crate::radius::skip_waits(&mut offers);
         let node = &self.nodes[me];
         let view = node.journal.view(&node.table);
         let (index, facts) = (NetworkIndex::new(&view.globals().settings), facts_of(node));

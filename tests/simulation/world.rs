@@ -66,6 +66,8 @@ pub(crate) struct World {
     pub(crate) churn: Option<Churn>,
     /// Set in runs in which addresses belong to ports.
     pub(crate) ports: Option<crate::ports::Declaration>,
+    /// True in runs in which every link uses RADIUS.
+    pub(crate) has_radius: bool,
     /// Proposals that a connection delays for longer than any timeout, each with the time at which it
     /// was sent.
     pub(crate) held_back: Vec<(i64, Envelope)>,
@@ -143,6 +145,8 @@ pub(crate) struct Counts {
     pub(crate) vacated_ports: u64,
     /// Conflicts that a story with ports has caused on purpose.
     pub(crate) port_conflicts: u64,
+    /// Replies with the address of a RADIUS host, for IPv4 and IPv6.
+    pub(crate) radius_leases: [u64; 2],
     pub(crate) converged: u64,
     pub(crate) histories: u64,
     /// Checks of invariant 7 in which the client was served.
@@ -192,6 +196,7 @@ impl World {
             packets: None,
             churn: None,
             ports: None,
+            has_radius: false,
             clients: clients.collect(),
             under_way: Vec::new(),
             held_back: Vec::new(),
@@ -365,6 +370,8 @@ impl Counts {
         self.leases6 += other.leases6;
         self.transfers += other.transfers;
         self.vacated_ports += other.vacated_ports;
+        self.radius_leases[0] += other.radius_leases[0];
+        self.radius_leases[1] += other.radius_leases[1];
         self.port_conflicts += other.port_conflicts;
         self.converged += other.converged;
         self.histories += other.histories;

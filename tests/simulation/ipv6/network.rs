@@ -60,7 +60,7 @@ pub(crate) fn number_of(lease: Prefix6) -> usize {
 }
 
 /// Returns the prefix of a link. Only stories use others than link 0.
-pub(super) fn link_of(number: u8) -> Prefix6 {
+pub(crate) fn link_of(number: u8) -> Prefix6 {
     Prefix6::new((LINK.to_bits() + (u128::from(number) << 64)).into(), 64)
 }
 

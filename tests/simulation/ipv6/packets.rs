@@ -301,6 +301,7 @@ impl World {
         let parsed = ParsedMessage::new(&packet, arrival);
         self.nodes[me].update_journal(self.now);
         let mut offers = std::mem::take(&mut self.nodes[me].offers);
+        crate::radius::skip_waits(&mut offers);
         let node = &self.nodes[me];
         let view = node.journal.view(&node.table);
         let (index, facts) = (NetworkIndex::new(&view.globals().settings), facts_of(node));
