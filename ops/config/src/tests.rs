@@ -133,7 +133,7 @@ fn a_bad_network_is_refused_with_line_key_and_reason() {
         &["n.toml:2: subnets: unknown key; did you mean `subnet`? valid keys: boot, class, \
              clients, clients6, cluster, dns, former_server_duids, history, hook, key, lease, lease6, \
              leasequery, network, option_definition, option_definition6, options, options6, \
-             prefix_pool, server_duid, subnet, subnet6, \
+             prefix_pool, radius, server_duid, subnet, subnet6, \
              vendor_class, when, when6"],
     );
     check(
