@@ -22,7 +22,7 @@ pub(super) fn warn(drafts: &[SubnetDraft<'_>], settings: &Settings) {
                 draft.prefix
             ));
         }
-        let (alone, outline) = ([draft.prefix], draft.outline());
+        let outline = draft.outline();
         let link = draft.network.as_deref().and_then(|name| links.get(name));
         let in_force = |code: OptionCode| {
             draft.options.iter().chain(&settings.options).find(|option| option.code == code.0)
@@ -33,8 +33,9 @@ pub(super) fn warn(drafts: &[SubnetDraft<'_>], settings: &Settings) {
         let of_pools = draft.pools.rules.iter().map(|rules| &rules.options);
         for router in routers(own).chain(of_pools.clone().flat_map(|options| routers(options))) {
             // A classless route may put a router of another subnet on the link.
+            let others = link.map_or(&[][..], Vec::as_slice);
             let is_on_link =
-                link.map_or(&alone[..], Vec::as_slice).iter().any(|p| p.contains(router));
+                draft.prefix.contains(router) || others.iter().any(|other| other.contains(router));
             if !is_on_link && routes.is_none() {
                 let prefix = draft.prefix;
                 draft.item.warn(format!(
