@@ -119,6 +119,8 @@ impl Dependence {
             found.add(&Level::new(&subnet.options, &subnet.boot, Default::default()), false);
             for pool in &subnet.pool_rules {
                 found.add(&Level::new(&pool.options, &pool.boot, pool.lease), false);
+                found.relay_selects_clients |=
+                    pool.condition.as_ref().is_some_and(|own| tests_relay(own, &classes));
             }
             for when in subnet.all_conditionals() {
                 let depends = tests_relay(&when.condition, &classes);

@@ -1,15 +1,16 @@
 //! The pools that each kind of client can use, as the allocators select them.
 //!
 //! A kind of client is a link, a type of lease, known or unknown, and one class or none. Pools fill
-//! in order, so only all pools of a kind together can be full.
+//! in order, so only all pools of a kind together can be full. Expressions cannot be compared, so the
+//! pools with a `match` count as those of one further kind.
 
 use crate::policy::classes::ClassSet;
 use crate::v4::allocation::infrastructure::routers_in_pools;
 use crate::v4::allocation::{admission, pools};
 use crate::v6;
 use replication_ledger::{
-    Globals, LeaseKey, Prefix6, Range6, Settings, Subnet, Subnet6, VpnAddress, VpnNumber, VpnRange,
-    has_reserved_identifier,
+    Globals, LeaseKey, PoolRules, Prefix6, Range6, Settings, Subnet, Subnet6, VpnAddress,
+    VpnNumber, VpnRange, has_reserved_identifier,
 };
 use server_wire::v6::IaType;
 use std::collections::{BTreeMap, BTreeSet};
@@ -32,6 +33,8 @@ pub struct Supply {
     pub class: Option<u16>,
     /// True for clients with a reservation.
     pub is_known: bool,
+    /// True for clients that satisfy the `match` of pools.
+    pub is_matched: bool,
     /// The pools, sorted. There is at least one.
     pub pools: Vec<PoolId>,
 }
@@ -79,10 +82,20 @@ fn links<'a, S>(
 
 fn of_ipv4_link(link: &[&Subnet], settings: &Settings) -> LinkSupplies {
     let rules = link.iter().flat_map(|subnet| &subnet.pool_rules);
-    of_each_kind(rules.flat_map(|rules| &rules.classes), settings, |is_known, classes| {
-        let served = link.iter().copied().filter(|subnet| admission::serves_dhcp(subnet, is_known));
-        pools::permitted(served, classes).map(|pool| PoolId::Ipv4(pool.range)).collect()
-    })
+    of_each_kind(
+        rules.flat_map(|rules| &rules.classes),
+        settings,
+        |is_known, is_matched, classes| {
+            let served =
+                link.iter().copied().filter(|subnet| admission::serves_dhcp(subnet, is_known));
+            let may_use = |rules: Option<&PoolRules>| {
+                rules.is_none_or(|rules| {
+                    classes.is_among(&rules.classes) && (is_matched || rules.condition.is_none())
+                })
+            };
+            pools::permitted(served, may_use).map(|pool| PoolId::Ipv4(pool.range)).collect()
+        },
+    )
 }
 
 fn of_ipv6_pools(pools: &[v6::Pool<'_>], settings: &Settings) -> LinkSupplies {
@@ -93,18 +106,20 @@ fn of_ipv6_pools(pools: &[v6::Pool<'_>], settings: &Settings) -> LinkSupplies {
     of_each_kind(
         pools.iter().flat_map(|pool| &pool.rules.classes),
         settings,
-        |is_known, classes| {
-            pools.iter().filter(|pool| pool.admits(|| is_known, &classes).is_ok()).map(id).collect()
+        |is_known, is_matched, classes| {
+            let admits =
+                |pool: &&v6::Pool<'_>| pool.admits(|| is_known, &classes, |_| is_matched).is_ok();
+            pools.iter().filter(admits).map(id).collect()
         },
     )
 }
 
 /// `classes` are those that the link's pools name. `select` returns the pools of a known or unknown
-/// client with a set of classes.
+/// client that satisfies all or no `match` expressions, and has a set of classes.
 fn of_each_kind<'a>(
     classes: impl Iterator<Item = &'a u16>,
     settings: &Settings,
-    select: impl Fn(bool, ClassSet) -> BTreeSet<PoolId>,
+    select: impl Fn(bool, bool, ClassSet) -> BTreeSet<PoolId>,
 ) -> LinkSupplies {
     let is_served = |class: &u16| {
         settings.classes.get(usize::from(*class)).is_some_and(|class| !class.is_ignored)
@@ -114,10 +129,10 @@ fn of_each_kind<'a>(
     for class in std::iter::once(None).chain(classes.into_iter().map(Some)) {
         let mut set = ClassSet::default();
         class.into_iter().for_each(|class| set.insert(class.into()));
-        for is_known in [false, true] {
-            let pools = Vec::from_iter(select(is_known, set));
+        for (is_known, is_matched) in [(false, false), (true, false), (false, true), (true, true)] {
+            let pools = Vec::from_iter(select(is_known, is_matched, set));
             if !pools.is_empty() && supplies.iter().all(|other| other.pools != pools) {
-                supplies.push(Supply { class, is_known, pools });
+                supplies.push(Supply { class, is_known, is_matched, pools });
             }
         }
     }

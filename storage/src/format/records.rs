@@ -102,7 +102,7 @@ fields! {
     PrefixPool {
         since 7: 1 name, 2 vpn, 3 prefix, 4 length, 5 ranges, 6 link_subnet, 7 rules, 8 labels;
     }
-    PoolRules6 { since 7: 1 classes, 2 options, 3 lifetimes, 4 conditionals; since 9: 5 id; }
+    PoolRules6 { since 7: 1 classes, 2 options, 3 lifetimes, 4 conditionals; since 9: 5 id, 6 condition; }
     Conditional6 { since 7: 1 condition, 2 options, 3 lifetimes; }
     Reservation6 { since 7: 1 key, 2 address, 3 prefix, 4 host_name, 5 options; }
     OptionValue6 { since 7: 1 code, 2 data, 3 sending; since 8: 4 merges; since 9: 5 computed; }
@@ -133,7 +133,7 @@ fields! {
     PoolRules {
         since 6: 1 range, 2 classes, 3 options, 4 lease, 5 allocation;
         since 7: 6 boot, 7 conditionals;
-        since 9: 8 id;
+        since 9: 8 id, 9 condition;
     }
     Conditional { since 7: 1 condition, 2 options, 3 boot, 4 lease; }
     Reservation {

@@ -117,6 +117,9 @@ pub struct PoolEntry {
     /// Restricts the pool to clients in at least one of these classes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub classes: Vec<String>,
+    /// Restricts the pool to clients that satisfy this expression.
+    #[serde(rename = "match", skip_serializing_if = "Option::is_none")]
+    pub expression: Option<String>,
     /// The strategy for choosing a free address for a new client.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub allocation: Option<String>,

@@ -38,6 +38,9 @@ pub struct PrefixPoolEntry {
     /// Restricts the pool to clients in at least one of these classes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub classes: Vec<String>,
+    /// Restricts the pool to clients that satisfy this expression.
+    #[serde(rename = "match", skip_serializing_if = "Option::is_none")]
+    pub expression: Option<String>,
     /// Labels that control access to the pool. If an API token is restricted to one of these
     /// labels, the token's user can assign this pool to subnets and use it in host reservations.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

@@ -3,10 +3,11 @@
 use super::boot::BootKeys;
 use super::layer::Layer;
 use super::placed::placed;
-use super::{conditionals, lease, options};
+use super::{classes, conditionals, lease, options};
+use crate::expression::Names;
 use crate::value;
 use ops_config_file::{ConfigValue, Section};
-use replication_ledger::{AddressRange, Allocation, ClassFamily, PoolRules, Range6};
+use replication_ledger::{AddressRange, Allocation, ClassFamily, Condition, PoolRules, Range6};
 
 /// The pools of one subnet, with their positions in the file.
 #[derive(Default)]
@@ -44,6 +45,7 @@ impl<'a> Pools<'a> {
         self.excluded.append(&mut placed(table.take("exclude"), value::range));
         let id = id_of(&mut table);
         let classes = classes_of(&mut table, layer, ClassFamily::Ipv4);
+        let condition = condition_of(&mut table, layer, ClassFamily::Ipv4);
         let own = table.section("options").map(|keys| options::read(&keys, &layer.definitions));
         let fits_default = layer.lease.fits_default();
         let lease = table.section("lease").map(|keys| lease::span(keys, fits_default));
@@ -58,6 +60,7 @@ impl<'a> Pools<'a> {
             range,
             id,
             classes,
+            condition,
             options: own.unwrap_or_default(),
             lease: lease.unwrap_or_default(),
             boot: boot.values,
@@ -109,6 +112,15 @@ pub(super) fn classes_of(
     };
     let names = table.take("classes").map(|item| item.items()).unwrap_or_default();
     names.iter().filter_map(place_of).collect()
+}
+
+/// Reads the `match` of a pool of this family.
+pub(super) fn condition_of(
+    table: &mut Section<'_>,
+    layer: &Layer<'_>,
+    family: ClassFamily,
+) -> Option<Box<Condition>> {
+    classes::condition(&table.take("match")?, Names { family, ..layer.names() }).map(Box::new)
 }
 
 /// Parses the method to choose a new address.

@@ -148,11 +148,17 @@ impl AddArguments {
 }
 
 impl Row for PoolEntry {
-    const COLUMNS: &'static [&'static str] = &["range", "classes", "exclude", "options"];
-    const RARE: &'static [&'static str] = &["classes", "exclude", "options"];
+    const COLUMNS: &'static [&'static str] = &["range", "classes", "exclude", "options", "match"];
+    const RARE: &'static [&'static str] = &["classes", "exclude", "options", "match"];
 
     fn cells(&self) -> Vec<String> {
         let options: Vec<&str> = self.options.keys().map(String::as_str).collect();
-        vec![self.range.clone(), self.classes.join(" "), self.exclude.join(" "), options.join(" ")]
+        vec![
+            self.range.clone(),
+            self.classes.join(" "),
+            self.exclude.join(" "),
+            options.join(" "),
+            self.expression.clone().unwrap_or_default(),
+        ]
     }
 }

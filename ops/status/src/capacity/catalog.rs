@@ -184,14 +184,15 @@ impl Catalog {
             .enumerate()
             .map(|(position, (pool, _))| (pool.id, position))
             .collect();
-        let convert = |supply::Supply { class, is_known, pools }| {
+        let convert = |supply::Supply { class, is_known, is_matched, pools }| {
             let class = class.and_then(|class| settings.classes.get(usize::from(class)));
-            let clients = match (class, is_known) {
+            let mut clients = match (class, is_known) {
                 (None, false) => String::new(),
                 (None, true) => " for known clients".to_owned(),
                 (Some(class), false) => format!(" for class {}", class.name),
                 (Some(class), true) => format!(" for known clients of class {}", class.name),
             };
+            clients.extend(is_matched.then_some(" with the pools that have a `match`"));
             let pools = pools.iter().filter_map(|id| positions.get(id).copied()).collect();
             Supply { pools, clients }
         };

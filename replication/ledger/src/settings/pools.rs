@@ -1,6 +1,6 @@
 //! Settings for single pools of a subnet.
 
-use crate::{AddressRange, Boot, Conditional, LeaseTimeOverrides, OptionValue};
+use crate::{AddressRange, Boot, Condition, Conditional, LeaseTimeOverrides, OptionValue};
 
 /// How a free address is chosen for a client that has none in this pool.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -27,6 +27,8 @@ pub struct PoolRules {
     /// The classes whose clients get an address of the pool, as positions in
     /// [`crate::Settings::classes`]. Empty for all clients.
     pub classes: Vec<u16>,
+    /// An expression that these clients must satisfy too.
+    pub condition: Option<Box<Condition>>,
     /// Options for clients with an address of the pool, sorted by code. They take precedence over
     /// those of the subnet.
     pub options: Vec<OptionValue>,
@@ -47,11 +49,17 @@ impl PoolRules {
             range,
             id: None,
             classes: Vec::new(),
+            condition: None,
             options: Vec::new(),
             lease: LeaseTimeOverrides::default(),
             allocation: Allocation::default(),
             boot: Boot::default(),
             conditionals: Vec::new(),
         }
+    }
+
+    /// True if only some clients may use the pool.
+    pub fn is_restricted(&self) -> bool {
+        !self.classes.is_empty() || self.condition.is_some()
     }
 }

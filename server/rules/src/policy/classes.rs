@@ -46,11 +46,6 @@ impl ClassSet {
         Some(at * 64 + bit)
     }
 
-    /// True if the rules of a pool let these clients use it.
-    pub(crate) fn may_use(&self, rules: Option<&PoolRules>) -> bool {
-        rules.is_none_or(|rules| self.is_among(&rules.classes))
-    }
-
     /// True if the classes of a pool are none, or one of them is in this set.
     pub(crate) fn is_among(&self, classes: &[u16]) -> bool {
         classes.is_empty() || classes.iter().any(|place| self.contains(usize::from(*place)))
@@ -106,6 +101,14 @@ impl<'m> ExpressionInputs<'m> {
     /// Sets the option 82 and the giaddr for a client that sends without its relay agent.
     pub(crate) fn stand_behind(&mut self, relay: RelayOptions<'m>, giaddr: Ipv4Addr) {
         (self.relay, self.giaddr) = (relay, giaddr);
+    }
+
+    /// True if the rules of a pool let this client use it.
+    pub(crate) fn may_use(&self, rules: Option<&PoolRules>) -> bool {
+        rules.is_none_or(|rules| {
+            self.classes.is_among(&rules.classes)
+                && rules.condition.as_ref().is_none_or(|condition| self.satisfies(condition))
+        })
     }
 
     /// True if the expression is true for this message.

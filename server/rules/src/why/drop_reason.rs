@@ -243,7 +243,8 @@ table! {
     NotForClass => "not_for_class": Deliberate,
         "The pools are restricted to classes that this client does not belong to. Compare each \
          pool's `classes` setting with the client's classes. If an expected class is missing, \
-         compare that class's `match` expression with what the client sends.";
+         compare that class's `match` expression with what the client sends. If a pool has its \
+         own `match` expression, check that too.";
     "no_pool": Deliberate,
         "The address is neither in a pool nor reserved for this client, or the client's subnet has \
          no pool. Add a pool or a host reservation.";

@@ -2,7 +2,7 @@
 
 use super::{Placed, conditionals, lifetimes, listed, options, placed};
 use crate::network::layer::Layer;
-use crate::network::pools::{classes_of, id_of};
+use crate::network::pools::{classes_of, condition_of, id_of};
 use crate::value;
 use ops_config_file::Section;
 use replication_ledger::{AddressPool6, ClassFamily, PoolRules6, Prefix6, Range6};
@@ -57,6 +57,7 @@ pub(super) fn take_rules(table: &mut Section<'_>, layer: &Layer<'_>) -> PoolRule
     PoolRules6 {
         id: id_of(table),
         classes: classes_of(table, layer, ClassFamily::Ipv6),
+        condition: condition_of(table, layer, ClassFamily::Ipv6),
         options: options::read(table.section("options"), &layer.definitions),
         lifetimes: lifetimes::overrides(table.section("lease")),
         conditionals: conditionals::read(table.take("when"), layer.names(), Vec::new()),

@@ -1,6 +1,6 @@
 //! Pools of IPv6 addresses and of delegated prefixes.
 
-use crate::{Conditional6, LifetimeOverrides, OptionValue6, Prefix6, Range6, Vpn};
+use crate::{Condition, Conditional6, LifetimeOverrides, OptionValue6, Prefix6, Range6, Vpn};
 use std::ops::RangeInclusive;
 
 /// The settings of one pool of either kind.
@@ -11,6 +11,8 @@ pub struct PoolRules6 {
     /// The classes whose clients get a lease of the pool, as positions in
     /// [`crate::Settings::classes`]. Empty for all clients.
     pub classes: Vec<u16>,
+    /// An expression that these clients must satisfy too.
+    pub condition: Option<Box<Condition>>,
     /// Options for clients with a lease of the pool, sorted by code. They take precedence over those
     /// of the subnet.
     pub options: Vec<OptionValue6>,
@@ -18,6 +20,13 @@ pub struct PoolRules6 {
     pub lifetimes: LifetimeOverrides,
     /// Settings for some of its clients. The first that matches and has a value counts.
     pub conditionals: Vec<Conditional6>,
+}
+
+impl PoolRules6 {
+    /// True if only some clients may use the pool.
+    pub fn is_restricted(&self) -> bool {
+        !self.classes.is_empty() || self.condition.is_some()
+    }
 }
 
 /// A range of dynamic addresses.

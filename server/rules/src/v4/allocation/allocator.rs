@@ -118,7 +118,7 @@ pub(super) fn configured<'a>(
     let rules = subnet.pool_rules_of(ip);
     let address = subnet.at(ip);
     if reservation.is_none()
-        && !(admission::serves(subnet, request) && request.inputs.classes.may_use(rules))
+        && !(admission::serves(subnet, request) && request.inputs.may_use(rules))
     {
         return None;
     }
@@ -217,7 +217,8 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
             return None;
         }
         let subnets = self.link.subnets().filter(|subnet| self.serves(subnet));
-        for Pool { subnet, range, allocation } in permitted(subnets, self.request.inputs.classes) {
+        let pools = permitted(subnets, |rules| self.request.inputs.may_use(rules));
+        for Pool { subnet, range, allocation } in pools {
             if let Some(address) = self.unheld(range, allocation, offers) {
                 return Some(Choice { address, subnet, reservation: None });
             }

@@ -55,8 +55,8 @@ fn reason_of_pools<'m, V: LedgerView>(
     if served().all(|subnet| subnet.pools.is_empty()) {
         return DropReason::NotKnown;
     }
-    let usable = pools::permitted(served(), request.inputs.classes).map(|pool| pool.range);
-    let usable: Vec<VpnRange> = usable.take(POOLS_EXPLAINED_MAX).collect();
+    let usable = pools::permitted(served(), |rules| request.inputs.may_use(rules));
+    let usable: Vec<VpnRange> = usable.map(|pool| pool.range).take(POOLS_EXPLAINED_MAX).collect();
     reason_in(&usable, context, offers)
 }
 

@@ -58,6 +58,24 @@ fn a_class_pool_in_a_later_subnet_of_the_link_comes_before_unrestricted_pools() 
     assert_eq!(offered(Ask::discover(2)), ip("10.0.0.10"));
 }
 
+#[test]
+fn a_pool_with_an_expression_serves_only_its_clients_and_comes_first() {
+    let mut settings = with_phones();
+    let condition = Some(Box::new(is(Field::Option(12), b"desk")));
+    let second = &mut settings.subnets[1];
+    second.pool_rules = vec![PoolRules { condition, ..PoolRules::new(second.pools[0]) }];
+    let supplies = crate::supply::supplies(&settings);
+    let general = &supplies[0][0];
+    assert_eq!((general.is_matched, general.pools.len()), (false, 1));
+    let mut fixture = Fixture::with_settings(settings);
+    let mut offered = |ask| fixture.serve(&ask).expect("an offer").header.yiaddr;
+    assert_eq!(offered(Ask::discover(1).with(12, b"desk")), ip("10.0.1.10"));
+    assert_eq!(offered(Ask::discover(2).with(50, &[10, 0, 1, 11])), ip("10.0.0.13"));
+    let request = || Ask::selecting(1, OUR_ID, ip("10.0.1.10"));
+    assert_eq!(fate(&mut fixture, request()), Ok(Nak));
+    assert_eq!(fate(&mut fixture, request().with(12, b"desk")), Ok(Ack));
+}
+
 // proves [H-37] [H-38]
 #[test]
 fn the_nearest_place_that_says_something_counts() {

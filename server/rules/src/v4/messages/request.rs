@@ -195,7 +195,7 @@ fn select<'m, V: LedgerView>(
     if reservation.is_none() && !admission::serves(subnet, request) {
         return Err(DropReason::NotKnown);
     }
-    if reservation.is_none() && !request.inputs.classes.may_use(subnet.pool_rules_of(address.ip)) {
+    if reservation.is_none() && !request.inputs.may_use(subnet.pool_rules_of(address.ip)) {
         return not_for_class(request, context, nak);
     }
     if reservation.is_none() && is_infrastructure(address, binding, request, context) {
@@ -326,7 +326,7 @@ fn verify<'m, V: LedgerView>(
         return Err(DropReason::NotKnown);
     }
     // This follows from the configuration, which a member with a quorum knows.
-    if reservation.is_none() && !request.inputs.classes.may_use(subnet.pool_rules_of(address.ip)) {
+    if reservation.is_none() && !request.inputs.may_use(subnet.pool_rules_of(address.ip)) {
         return not_for_class(request, context, nak);
     }
     if adoption == Some(Adoption::Refused) {

@@ -104,10 +104,9 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
     fn with_length(&self, length: Option<u8>, offers: &mut Offers) -> Option<Choice<'a>> {
         let fits = move |own: u8| length.is_none_or(|length| length == own);
         let pools = self.permitted_pools().filter(move |pool| fits(pool.length));
-        // Pools for the client's classes come first. The others are left for clients without one.
-        let set_aside = pools.clone().filter(|pool| !pool.rules.classes.is_empty());
-        let mut ordered =
-            set_aside.chain(pools.clone().filter(|pool| pool.rules.classes.is_empty()));
+        // Restricted pools come first. The others are left for the clients that have no such pool.
+        let set_aside = pools.clone().filter(|pool| pool.rules.is_restricted());
+        let mut ordered = set_aside.chain(pools.clone().filter(|pool| !pool.rules.is_restricted()));
         let mut wishes = self.ia.named().filter(|lease| fits(lease.len));
         (self.recorded(fits, offers))
             .or_else(|| wishes.find_map(|lease| self.wished(lease, offers)))

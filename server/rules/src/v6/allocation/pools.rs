@@ -4,7 +4,8 @@ use crate::policy::classes::ClassSet;
 use crate::v6::link::Link;
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{
-    AddressPool6, KeyRange, PoolRules6, Prefix6, PrefixPool, Range6, Settings6, Spaces, Subnet6,
+    AddressPool6, Condition, KeyRange, PoolRules6, Prefix6, PrefixPool, Range6, Settings6, Spaces,
+    Subnet6,
 };
 use server_wire::v6::IaType;
 
@@ -32,16 +33,19 @@ impl<'a> Pool<'a> {
     }
 
     /// Checks that a client with these classes may use the pool. `is_known` tells whether the client
-    /// has a reservation.
+    /// has a reservation, and `satisfies` whether an expression is true for it.
     pub(crate) fn admits(
         self,
         is_known: impl FnOnce() -> bool,
         classes: &ClassSet,
+        satisfies: impl FnOnce(&Condition) -> bool,
     ) -> Result<(), DropReason> {
         if self.subnet.clients.known_only && !is_known() {
             return Err(DropReason::NotKnown);
         }
-        if classes.is_among(&self.rules.classes) { Ok(()) } else { Err(DropReason::NotForClass) }
+        let is_admitted = classes.is_among(&self.rules.classes)
+            && self.rules.condition.as_deref().is_none_or(satisfies);
+        if is_admitted { Ok(()) } else { Err(DropReason::NotForClass) }
     }
 
     /// Returns the ranges of its keys, each with the addresses that they stand for.

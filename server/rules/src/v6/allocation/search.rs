@@ -59,7 +59,12 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
     }
 
     pub(super) fn check_pool(&self, pool: Pool<'_>) -> Result<(), DropReason> {
-        pool.admits(|| self.request.is_known(), &self.request.classes)
+        let request = self.request;
+        pool.admits(
+            || request.is_known(),
+            &request.classes,
+            |condition| crate::v6::classes::holds(condition, request, request.classes),
+        )
     }
 
     /// Checks that this member may promise a configured lease to the IA now.

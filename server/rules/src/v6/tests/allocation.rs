@@ -197,6 +197,19 @@ fn a_pool_of_a_class_comes_first_and_is_closed_to_others() {
     assert_eq!(fixture.serve(&router(9)), Err(DropReason::IgnoredClass));
 }
 
+#[test]
+fn a_pool_with_an_expression_serves_only_its_clients_and_comes_first() {
+    let mut fixture = Fixture6::with(|settings| {
+        let condition = class_with(Field::RelaySubOption(2), b"a").condition;
+        settings.ipv6.prefix_pools[1].rules.condition = Some(condition.into());
+    });
+    let small = fixture.obtain(&router(1).behind("a"));
+    assert_eq!(small[0].len, 60);
+    assert_eq!(fixture.obtain(&router(2).then(Type::SOLICIT, &[lease("::/60")]))[0].len, 56);
+    let moved = fixture.reply(&router(1).behind("b").then(Type::RENEW, &small));
+    assert_eq!((moved.revoked(), moved.summary.reason), (small, "not_for_class"));
+}
+
 // proves [AV-S3]
 #[test]
 fn nothing_is_delegated_inside_a_running_prefix_of_the_old_length() {
