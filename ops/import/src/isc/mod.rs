@@ -80,10 +80,17 @@ pub(crate) fn import(
         importer.read(config)?;
     }
     let (mut leases, mut stored6) = (Leases::default(), Vec::new());
-    for file in lease_files {
-        let mut file = leases::read(file, &mut importer.sources, &mut importer.report)?;
-        // dhcpd writes a DUID into its file for IPv4, too.
-        stored6.extend(file.server_duid.filter(|_| file.ipv4.is_empty()));
+    let mut idle_duids = Vec::new();
+    for path in lease_files {
+        let mut file = leases::read(path, &mut importer.sources, &mut importer.report)?;
+        // dhcpd writes a DUID into its file for IPv4, too. Without leases, only the name tells them
+        // apart, and no client depends on that DUID.
+        let is_named6 = path.rsplit('/').next().is_some_and(|name| name.contains("dhcpd6"));
+        if !file.ipv6.is_empty() {
+            stored6.extend(file.server_duid);
+        } else if file.ipv4.is_empty() && (config.is_none() || is_named6) {
+            idle_duids.extend(file.server_duid);
+        }
         // These hosts were added while dhcpd ran.
         match file.ipv6.is_empty() && config.is_some() {
             true => importer.block(&file.declarations, &Around::default()),
@@ -92,6 +99,7 @@ pub(crate) fn import(
         leases.join(file.ipv4);
         leases.join6(file.ipv6);
     }
+    stored6.append(&mut idle_duids);
     let hosts = if config.is_some() { importer.finish() } else { Vec::new() };
     let Importer { mut network, generated, mut report, .. } = importer;
     if let Some(config) = config6 {

@@ -96,3 +96,13 @@ fn a_host_with_only_an_ipv4_address_is_known_but_has_no_settings() {
     let both = format!("{config} host new {{ {MAC} fixed-prefix6 fd02::/56; }}");
     check(&both, &[r#"!"name":"old""#, r#"["fd02::/56"]"#, "!could not be imported"]);
 }
+
+#[test]
+fn the_duid_of_a_lease_file_without_leases_does_not_take_precedence() {
+    let idle = r#"server-duid "\000\003\000\001\004";"#;
+    tests::check(dhcpd(Some(""), LINKS, [idle, ""]), &["!server_duid", "DUID was not found"]);
+    let served = include_str!("../../../samples/dhcpd6/dhcpd6.leases");
+    let former = "former_server_duids = [\"00:03:00:01:04\"]";
+    tests::check(dhcpd(None, LINKS, [idle, served]), &[former]);
+    tests::check(dhcpd(None, LINKS, [idle, ""]), &["server_duid = \"00:03:00:01:04\""]);
+}
