@@ -123,6 +123,7 @@ impl Composition {
                 composition: self,
                 target,
                 lookups: 0,
+                has_absent_part: false,
                 has_failed: &has_failed,
             };
             let data = match target {
@@ -177,6 +178,8 @@ struct Run<'s, 'o, 'a> {
     target: Target,
     /// The number of references that have been followed. They may form a cycle.
     lookups: usize,
+    /// True if a statement has set a sub-option to an absent value.
+    has_absent_part: bool,
     has_failed: &'s Cell<bool>,
 }
 
@@ -265,7 +268,11 @@ impl<'s> Run<'s, '_, '_> {
         let decoded = blocks
             .iter()
             .map(|(number, block)| Some((*number, decode_sub_options(block.constant()?)?)));
-        match decoded.collect::<Option<Vec<_>>>() {
+        // Only raw octets keep the server from inheriting an absent sub-option from an outer level.
+        let is_raw = self.has_absent_part
+            && filled.values().flat_map(SubOptions::values).all(|value| value.constant().is_some())
+            && !(filled.is_empty() && blocks.is_empty());
+        match decoded.collect::<Option<Vec<_>>>().filter(|_| !is_raw) {
             Some(decoded) => filled.extend(decoded),
             None => {
                 for (number, values) in filled {
@@ -286,7 +293,9 @@ impl<'s> Run<'s, '_, '_> {
             let key = (space.to_owned(), code);
             let value = self.last(|values| values.in_spaces.get(&key))?;
             self.lookups = 0;
-            Some((code, self.resolve(value)?))
+            let value = self.resolve(value);
+            self.has_absent_part |= value.is_none();
+            Some((code, value?))
         };
         names.codes_of(space).filter_map(value).collect()
     }

@@ -67,7 +67,10 @@ impl Importer<'_> {
             }
         }
         let mut steps = self.steps(others.into_iter(), Level::Host);
-        for values in steps.iter_mut().map(|step| &mut step.values) {
+        for Step { condition, values, .. } in &mut steps {
+            if *condition == Condition::ALWAYS && values.parameters.options.contains_key(&12) {
+                host.host_name = None;
+            }
             host.keys.extend(std::mem::take(&mut values.keys));
             host.host_name = values.host_name.take().or(host.host_name);
         }

@@ -294,6 +294,8 @@ impl Importer<'_> {
 fn standard_option(code: u8, value: Term, scope: &mut Values, level: Level) -> Result<(), String> {
     let seconds =
         |octets: &[u8]| octets.try_into().map(u32::from_be_bytes).ok().map(LeasePart::Seconds);
+    // The last statement decides between a name and a computed option.
+    scope.host_name.take_if(|_| code == 12);
     match (code, value.constant()) {
         (61, Some(octets)) if level == Level::Host => {
             scope.keys.push((KeyKind::ClientId, octets.to_vec()))

@@ -257,3 +257,20 @@ fn variables_cannot_grow_without_bound() {
         check(&format!("set v = {start}; {doubling} filename = v;"), &[REPORTED]);
     }
 }
+
+#[test]
+fn a_later_computed_host_name_replaces_a_constant_one() {
+    let host = r#"host h { hardware ethernet 2:0:0:0:0:1; option host-name "first";
+        if exists user-class { filename "a"; }
+        option host-name = concat("pc-", binary-to-ascii(10, 8, "-", leased-address)); }"#;
+    check(host, &["pc-", "!first"]);
+}
+
+#[test]
+fn an_absent_sub_option_of_a_host_hides_the_outer_one() {
+    let config = r#"option space z; option z.a code 1 = text; option z.b code 2 = text;
+        option vendor.z code 9 = encapsulate z; option z.a "a"; option z.b "b";
+        set item = option user-class;
+        host h { hardware ethernet 2:0:0:0:0:1; option z.b = concat("x", item); }"#;
+    check(config, &["\"00:00:00:09:03:01:01:61\""]);
+}
