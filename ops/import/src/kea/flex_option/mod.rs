@@ -68,6 +68,10 @@ impl Effects {
 }
 
 impl FlexOptions {
+    pub(super) fn is_empty(&self) -> bool {
+        self.whole.is_empty() && self.parts.is_empty()
+    }
+
     /// Returns the options whose configured values the hook replaces.
     pub(super) fn overridden(&self) -> impl Iterator<Item = u16> {
         let replaced = self.whole.iter().filter(|(_, effects)| !effects.overrides.is_empty());
@@ -80,7 +84,7 @@ impl FlexOptions {
         mut levels: Levels<'_, L>,
         report: &mut ImportReport,
     ) {
-        if self.whole.is_empty() && self.parts.is_empty() {
+        if self.is_empty() {
             return;
         }
         let parents = |codes: BTreeSet<Code>| {

@@ -186,3 +186,10 @@ fn spawned_classes_match_their_value() {
         &[&class("0a"), &class("0b"), "Everything was carried over."],
     );
 }
+
+#[test]
+fn flex_options_are_sent_to_unknown_dhcpv6_links() {
+    let config = r#"{"Dhcp6": {"subnet6": [{"id": 1, "subnet": "fd00::/64"}], "hooks-libraries": [
+        {"library": "libdhcp_flex_option.so", "parameters": {"options": [{"code": 59, "add": "'tftp://a/b'"}]}}]}}"#;
+    super::check(config, &["answer_unknown_links = true"]);
+}

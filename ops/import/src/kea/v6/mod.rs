@@ -46,7 +46,7 @@ impl Importer<'_> {
         self.hosts6(&layout);
         network.classes = self.classes6(server);
         network.hosts = std::mem::take(&mut self.out.hosts);
-        keep_stateless_service(&mut network);
+        keep_stateless_service(&mut network, !self.flex_options.is_empty());
         differences::report(&layout, &network, self.report);
         self.arrange6(&mut network);
         (network, self.out)
@@ -148,11 +148,14 @@ impl Importer<'_> {
     }
 }
 
-/// Kea answers an Information-request with global and class options even if no subnet matches.
-fn keep_stateless_service(network: &mut Network6) {
+/// Kea answers an Information-request with global, class and flex options even if no subnet matches.
+fn keep_stateless_service(network: &mut Network6, has_flex_options: bool) {
     let classes = network.classes.iter().filter_map(|class| class.ipv6.as_deref());
     let has_options = |level: &Parameters6| !level.options.is_empty() || !level.when.is_empty();
-    if network.subnets.is_empty() || classes.chain([&network.parameters]).any(has_options) {
+    if has_flex_options
+        || network.subnets.is_empty()
+        || classes.chain([&network.parameters]).any(has_options)
+    {
         network.parameters.common.set_client("answer_unknown_links", true);
     }
 }
