@@ -292,6 +292,9 @@ impl Importer<'_> {
             let advice = "The value of this option depends on too many tags to be imported. Set \
                 the option in a [[class]] for each tag.";
             self.report.missing(place, &format!("option {code}"), advice);
+            if *code == 67 && level.boot.is_empty() {
+                self.report.missing(place, "boot file and server", advice);
+            }
         }
         let mut own = Parameters::default();
         let changed = level.options.iter().filter(|it| outer.options.get(it.0) != Some(it.1));

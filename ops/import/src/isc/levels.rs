@@ -20,9 +20,9 @@ const TOO_MANY_CASES: &str = "This setting could not be imported, because it has
     in each [[class]] that needs it.";
 pub(super) const INHERITED: &str = "This class or host is declared inside a subnet or pool, or \
     in a block that contains subnets. In dhcpd, matching clients inherited the options of the \
-    enclosing block, and its lease times, even if their address came from a different one. These \
-    clients now receive the settings of the subnet and pool that contain their address. Set any \
-    other values that they need in the class or host reservation.";
+    enclosing block, and its lease times, even if their address came from a different one. They also \
+    inherited its `deny` rules. These clients now receive the settings of the subnet and pool that \
+    contain their address. Set any other values that they need in the class or host reservation.";
 
 /// What all levels are resolved with.
 pub(super) struct Resolver<'i> {

@@ -59,7 +59,12 @@ impl Importer<'_> {
             self.members.extend(hosts.filter(is_needed));
             classes.push((draft, class));
         }
-        let summaries: Vec<_> = classes.iter().map(|(draft, _)| summary(&draft.steps)).collect();
+        let summaries = Vec::from_iter(classes.iter().map(|(draft, _)| {
+            let mut groups = self.blocks.chain(draft.outer).split_off(1);
+            groups.retain(|at| self.blocks.0[*at].level.has_only_hosts());
+            let inherited = groups.iter().map(|at| summary(&self.blocks.0[*at].steps));
+            inherited.fold(summary(&draft.steps), |all, outer| all.within(&outer))
+        }));
         let kept = classes.iter().zip(&summaries).filter(|((draft, _), _)| !draft.is_generated);
         let kept = kept.map(|((draft, _), settings)| {
             (
