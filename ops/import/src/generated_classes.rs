@@ -73,7 +73,7 @@ impl GeneratedClasses {
     }
 
     /// Gives a host its settings. Conditional ones, lease times and computed boot fields need a
-    /// class.
+    /// class. If none is left, the host keeps the lease times itself.
     pub(crate) fn for_host(&mut self, host: &mut Host, all: Parameters, report: &mut ImportReport) {
         let all = with_script(all);
         let (fixed, _) = all.split();
@@ -100,13 +100,14 @@ impl GeneratedClasses {
             self.first.extend(classes);
             self.of_hosts.push((rest, name));
         } else {
-            host.parameters = Parameters { lease: LeaseTimes::default(), when: Vec::new(), ..all };
+            host.parameters = Parameters { when: Vec::new(), ..all };
             host.parameters.boot.computed.clear();
-            let advice = "This host's conditional settings, lease times and computed boot fields \
-                were not imported, because each such host needs a class and the number of classes \
-                is limited. If needed, set the host's lease time (`lease`) and boot script \
-                (`boot.script`) in hosts.jsonl.";
-            report.missing(&host.place, &format!("host {}", host.name), advice);
+            if rest != (Parameters { lease: rest.lease.clone(), ..Parameters::default() }) {
+                let advice = "This host's conditional settings and computed boot fields were not \
+                    imported, because each such host needs a class and the number of classes is \
+                    limited. If needed, set the host's boot script (`boot.script`) in hosts.jsonl.";
+                report.missing(&host.place, &format!("host {}", host.name), advice);
+            }
         }
     }
 

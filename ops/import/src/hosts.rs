@@ -7,6 +7,7 @@ use crate::parameters::Parameters;
 use crate::prefix::Prefix;
 use crate::report::{FileLine, ImportReport};
 use crate::v6::hosts::Host6;
+use ops_config::value::display_lease_time;
 use serde::Serialize;
 use serde_json::{Map, Value};
 use server_wire::options::format::hexadecimal;
@@ -59,7 +60,7 @@ pub(crate) struct Host {
     pub(crate) subnet: Option<Prefix>,
     pub(crate) addresses: BTreeSet<Ipv4Addr>,
     pub(crate) host_name: Option<String>,
-    /// The options and the boot fields.
+    /// The options and the boot fields, and the lease times if no class was left for them.
     pub(crate) parameters: Parameters,
     pub(crate) classes: BTreeSet<String>,
     pub(crate) blocked: bool,
@@ -97,6 +98,8 @@ struct HostLine<'h> {
     address: &'h BTreeSet<Ipv4Addr>,
     #[serde(skip_serializing_if = "Option::is_none")]
     hostname: Option<&'h str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    lease: Option<String>,
     #[serde(skip_serializing_if = "Map::is_empty")]
     boot: Map<String, Value>,
     #[serde(skip_serializing_if = "Map::is_empty")]
@@ -160,6 +163,7 @@ impl Host {
             transfer: self.ignores_leases && has_line && !self.addresses.is_empty(),
             address: &self.addresses,
             hostname: self.host_name.as_deref(),
+            lease: self.parameters.lease.default.map(display_lease_time),
             boot: self.parameters.boot.table(),
             options: definitions.table(&self.parameters.options),
             classes: &self.classes,

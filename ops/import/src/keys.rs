@@ -109,9 +109,7 @@ impl Keys {
     pub(crate) fn write(&self, writer: &mut SectionWriter<'_>) {
         for key in &self.0 {
             let mut keys = vec![("name", json!(key.name)), ("value", json!(key.value.text()))];
-            if key.condition != Condition::ALWAYS {
-                keys.push(("match", json!(key.condition.text().unwrap_or_default())));
-            }
+            keys.extend(key.condition.restriction().map(|text| ("match", json!(text))));
             keys.extend(key.is_ipv6.then(|| ("family", json!("ipv6"))));
             writer.section("[[key]]", &key.place, &keys);
         }

@@ -20,6 +20,7 @@ mod dnsmasq;
 #[cfg(test)]
 mod fixture;
 mod generated_classes;
+mod host_lease_times;
 mod hosts;
 mod isc;
 mod kea;

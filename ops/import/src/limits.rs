@@ -24,9 +24,9 @@ pub const TRIALS_MAX: usize = 1024;
 pub const HOST_TAG_CLASSES_MAX: usize = 10;
 /// The most combinations of identifiers that one dnsmasq line may select.
 pub const COMBINATIONS_MAX: usize = 256;
-/// The most subscribers of a dnsmasq range whose class is reused on other links.
-pub const SUBSCRIBERS_PER_LINK_CLASS_MAX: usize = 8;
-/// The classes that the pools of dnsmasq subscribers leave for other purposes.
+/// The most subscribers that the `match` of a dnsmasq range lists. With more, they get a class.
+pub const SUBSCRIBERS_PER_POOL_MAX: usize = 8;
+/// The classes that subscribers leave for other purposes.
 pub const SPARE_CLASSES: usize = 32;
 /// The most kinds of ranges in which the options of a dnsmasq host without an address are compared.
 pub const COMPARED_RANGES_MAX: usize = 16;
@@ -41,3 +41,9 @@ pub const SUBCLASS_CLASSES_MAX: usize = 160;
 pub const VARIABLES_MAX: usize = 64;
 /// The most `case` labels of one `switch`.
 pub const SWITCH_LABELS_MAX: usize = 1024;
+/// The longest expression that is copied to the places that refer to its class, in octets.
+pub const INLINED_LEN_MAX: usize = 1024;
+/// The most classes that such an expression, or a pool that gets a `match`, may refer to.
+pub const INLINED_MEMBERS_MAX: usize = 8;
+/// The most dnsmasq ranges of one address that stay pools where a reservation would differ.
+pub const SINGLE_POOLS_MAX: usize = 112;

@@ -79,6 +79,8 @@ pub(crate) struct Pool {
     pub(crate) place: FileLine,
     /// The classes whose clients get an address. Empty if all do.
     pub(crate) classes: Vec<String>,
+    /// The `match` that they must satisfy too. It has a text.
+    pub(crate) condition: Condition,
     pub(crate) parameters: Parameters,
 }
 
@@ -263,6 +265,13 @@ impl Class {
         Class { name, place, condition, parameters, rules: Vec::new(), ipv6: None }
     }
 
+    /// True if it does more than select clients.
+    pub(crate) fn has_settings(&self) -> bool {
+        self.parameters != Parameters::default()
+            || !self.rules.is_empty()
+            || self.ipv6.as_deref().is_some_and(|own| *own != Parameters6::default())
+    }
+
     fn write(&self, writer: &mut SectionWriter<'_>) {
         let mut keys = vec![("name", json!(self.name))];
         match self.condition {
@@ -303,6 +312,11 @@ impl Subnet {
         Subnet { network: self.network.clone(), ..Subnet::new(self.prefix, &self.place) }
     }
 
+    /// Returns the settings of its pools, and its own.
+    pub(crate) fn levels(&mut self) -> impl Iterator<Item = &mut Parameters> {
+        self.pools.iter_mut().map(|pool| &mut pool.parameters).chain([&mut self.parameters])
+    }
+
     /// Returns its link, for [`Condition::on_links`].
     pub(crate) fn link(&self) -> (Option<&str>, Prefix) {
         (self.network.as_deref(), self.prefix)
@@ -312,7 +326,10 @@ impl Subnet {
         let mut keys = vec![("prefix", json!(self.prefix.to_string()))];
         keys.extend(self.id.map(|id| ("id", json!(id))));
         let plain = |pool: &&Pool| {
-            pool.id.is_none() && pool.classes.is_empty() && pool.parameters == Parameters::default()
+            pool.id.is_none()
+                && pool.classes.is_empty()
+                && pool.condition == Condition::ALWAYS
+                && pool.parameters == Parameters::default()
         };
         if let Some(network) = &self.network {
             keys.push(("network", json!(network)));
@@ -340,6 +357,7 @@ impl Subnet {
             if !pool.classes.is_empty() {
                 keys.push(("classes", json!(pool.classes)));
             }
+            keys.extend(pool.condition.restriction().map(|text| ("match", json!(text))));
             keys.extend(pool.parameters.tables(writer.definitions));
             writer.section("[[subnet.pool]]", &pool.place, &keys);
             writer.cases("subnet.pool.when", &pool.parameters);
@@ -363,7 +381,15 @@ impl Pool {
     /// Returns a pool for all clients, without settings of its own.
     pub(crate) fn new(first: Ipv4Addr, last: Ipv4Addr, place: &FileLine) -> Pool {
         let (place, parameters) = (place.clone(), Parameters::default());
-        Pool { first, last, id: None, place, classes: Vec::new(), parameters }
+        Pool {
+            first,
+            last,
+            id: None,
+            place,
+            classes: Vec::new(),
+            condition: Condition::ALWAYS,
+            parameters,
+        }
     }
 
     pub(crate) fn range(&self) -> String {

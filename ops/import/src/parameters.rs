@@ -111,6 +111,18 @@ impl LeaseTimes {
         }
     }
 
+    /// Returns the time for a client that requests none, if these are the times of its class.
+    pub(crate) fn granted(&self, outer: &LeaseTimes) -> u32 {
+        let mut own = self.clone();
+        own.settle(&LeaseTimes { fits_default: outer.fits_default, ..LeaseTimes::default() });
+        let all = LeaseTimes { default: self.default.and(own.default), ..own }.within(outer);
+        let default = all.default.unwrap_or(DEFAULT_SECONDS);
+        match self.default.is_some() && !outer.fits_default {
+            true => default,
+            false => default.max(all.min.unwrap_or(1)).min(all.max.unwrap_or(u32::MAX)),
+        }
+    }
+
     pub(crate) fn table(&self) -> Map<String, Value> {
         let mut table = Map::new();
         let mut time = |key: &str, seconds: Option<u32>| {

@@ -10,6 +10,7 @@ use crate::network::{Class, Network, Pool, Subnet};
 use crate::parameters::{LeaseTimes, Parameters};
 use crate::report::{FileLine, ImportReport};
 use crate::subscribers::differences::report_hidden_hosts;
+use crate::subscribers::excess::{self, Room};
 use crate::v6;
 use ops_config::limits::{CLASSES_MAX, CONDITIONALS_MAX};
 use std::collections::{BTreeMap, BTreeSet};
@@ -35,13 +36,16 @@ impl Network {
         let own = std::mem::take(&mut self.classes);
         self.classes =
             generated.first.drain(..).chain(own).chain(generated.last.drain(..)).collect();
-        if self.classes.len() > CLASSES_MAX {
+        let classes6 = self.ipv6.as_ref().map_or(&[][..], |ipv6| &ipv6.classes);
+        let room = Room::beside(classes6).at_least_half();
+        if self.classes.len() + classes6.len() > CLASSES_MAX {
             self.fold_classes(&mut generated, &mut hosts, &mut report);
         }
         self.keep_subscribers_unknown(&mut generated, &mut hosts, &mut report);
         report_hidden_hosts(&hosts, &self.keys, &mut report);
         self.ipv6.iter().for_each(|ipv6| report_hidden_hosts(&ipv6.hosts, &self.keys, &mut report));
-        self.settle(&hosts, &mut report);
+        self.settle(&mut hosts, room, &mut report);
+        self.fix_lease_times(&mut hosts, &mut report);
         let prefixes: Vec<_> = self.subnets.iter().map(|subnet| subnet.prefix).collect();
         let mut hosts = hosts::settle(hosts, &self, &mut report);
         leases.retain_running(now, &prefixes);
@@ -61,21 +65,12 @@ impl Network {
     }
 
     /// Settles all parts. Reports what is left out.
-    fn settle(&mut self, hosts: &[Host], report: &mut ImportReport) {
+    fn settle(&mut self, hosts: &mut [Host], room: Room, report: &mut ImportReport) {
         self.settle_conditionals(report);
         let pools = self.subnets.iter().flat_map(|subnet| &subnet.pools);
-        settle_classes(&mut self.classes, pools.map(|it| (&it.classes, &it.place)), hosts, report);
-        if let Some(class) = self.classes.get(CLASSES_MAX) {
-            report.missing(
-                &class.place,
-                &class.name,
-                format!(
-                    "network.toml has {} classes, but the limit is {CLASSES_MAX}. Merge classes \
-                     with the same settings, or replace them with host reservations.",
-                    self.classes.len()
-                ),
-            );
-        }
+        let pools = pools.map(|pool| (&pool.classes, &pool.condition, &pool.place));
+        settle_classes(&mut self.classes, pools, hosts, report);
+        excess::fit(self, hosts, room, report);
         self.settle_lease_times();
         self.subnets.sort_by_key(|subnet| subnet.prefix);
         self.leave_out_outer_subnets(report);
@@ -215,29 +210,44 @@ impl Network {
     }
 }
 
-/// Replaces each later class in an expression by its own expression, unless hosts name it.
-fn spell_out_later_classes(classes: &mut [Class], hosts: &[Host]) {
-    let of_hosts: BTreeSet<&String> = hosts.iter().flat_map(|host| &host.classes).collect();
-    let mut later: BTreeMap<String, Condition> = BTreeMap::new();
+/// Replaces each later class in an expression by its own expression. The hosts that name such a
+/// class are also assigned to a new one, which comes first.
+fn spell_out_later_classes(classes: &mut Vec<Class>, hosts: &mut [Host]) {
+    let of_hosts = BTreeSet::from_iter(hosts.iter().flat_map(|host| host.classes.clone()));
+    let mut names = GeneratedClasses::default();
+    classes.iter().for_each(|class| names.reserve_name(&class.name));
+    let (mut later, mut copies) = (BTreeMap::new(), BTreeMap::new());
     for class in classes.iter_mut().rev().take(CLASSES_MAX) {
         class.condition = class.condition.replacing(&later, 0);
-        if !of_hosts.contains(&class.name) {
-            later.insert(class.name.clone(), class.condition.clone());
+        let mut clients = class.condition.clone();
+        if of_hosts.contains(&class.name) {
+            let name = names.free_name(&format!("{}-assigned", class.name));
+            let others = Some(clients).filter(|own| *own != Condition::Nobody);
+            clients = Condition::any(others.into_iter().chain([Condition::Member(name.clone())]));
+            copies.insert(class.name.clone(), Class::new(name, &class.place, Condition::Nobody));
         }
+        later.insert(class.name.clone(), clients);
     }
+    let used = BTreeSet::from_iter(classes.iter().flat_map(|class| class.condition.members()));
+    copies.retain(|_, copy: &mut Class| used.contains(&copy.name[..]));
+    for host in hosts {
+        let added = host.classes.iter().filter_map(|name| Some(copies.get(name)?.name.clone()));
+        host.classes.extend(Vec::from_iter(added));
+    }
+    classes.splice(..0, copies.into_values());
 }
 
 /// Adds missing classes that are used, and empties those that use a later one. `pools` has the
-/// classes and the line of each pool.
+/// classes, the condition and the line of each pool.
 pub(crate) fn settle_classes<'p>(
     classes: &mut Vec<Class>,
-    pools: impl Iterator<Item = (&'p Vec<String>, &'p FileLine)>,
-    hosts: &'p [Host],
+    pools: impl Iterator<Item = (&'p Vec<String>, &'p Condition, &'p FileLine)>,
+    hosts: &mut [Host],
     report: &mut ImportReport,
 ) {
+    spell_out_later_classes(classes, hosts);
     let all: BTreeSet<String> = classes.iter().map(|class| class.name.clone()).collect();
     let mut absent: BTreeMap<String, FileLine> = BTreeMap::new();
-    spell_out_later_classes(classes, hosts);
     let mut before: BTreeSet<&str> = BTreeSet::new();
     for class in classes.iter_mut() {
         if let Err(reason) = class.condition.text() {
@@ -263,9 +273,13 @@ pub(crate) fn settle_classes<'p>(
         absent.extend(members.into_iter().map(|name| (name, class.place.clone())));
         before.insert(&class.name);
     }
-    let by_pool = pools.flat_map(|(names, place)| names.iter().map(move |name| (name, place)));
-    let by_host = hosts.iter().flat_map(|host| host.classes.iter().map(|name| (name, &host.place)));
-    absent.extend(by_pool.chain(by_host).map(|(name, place)| (name.clone(), place.clone())));
+    let by_pool = pools.flat_map(|(names, condition, place)| {
+        names.iter().map(String::as_str).chain(condition.members()).map(move |name| (name, place))
+    });
+    let by_host =
+        hosts.iter().flat_map(|host| host.classes.iter().map(|name| (&name[..], &host.place)));
+    let owned = |(name, place): (&str, &FileLine)| (name.to_owned(), place.clone());
+    absent.extend(by_pool.map(owned).chain(by_host.map(owned)));
     let undefined = absent.into_iter().rev().filter(|(name, _)| !all.contains(name));
     let added = undefined.map(|(name, place)| {
         report.changed(&place, &format!("class {name}"), UNDEFINED_CLASS);
@@ -278,6 +292,7 @@ impl Subnet {
     /// Removes pools that overlap or are not in their subnet.
     fn settle_pools(&mut self, report: &mut ImportReport) {
         let (least, most) = self.prefix.pool_limits();
+        self.pools.retain(|pool| pool.condition != Condition::NEVER);
         self.pools.sort_by_key(|pool| (pool.first, pool.last));
         let mut fitting: Vec<Pool> = Vec::new();
         for mut pool in std::mem::take(&mut self.pools) {

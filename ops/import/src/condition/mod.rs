@@ -231,6 +231,11 @@ impl Condition {
         }
     }
 
+    /// Returns the text of an optional `match`. `None` if the condition holds for every client.
+    pub(crate) fn restriction(&self) -> Option<String> {
+        (*self != Condition::ALWAYS).then(|| self.text().unwrap_or_default())
+    }
+
     /// True if it asks whether the client is a host.
     pub(crate) fn uses_known(&self) -> bool {
         match self {

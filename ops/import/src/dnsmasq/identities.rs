@@ -3,12 +3,15 @@
 //! A subscriber is an identifier that sets such a tag, or a combination of identifiers that one line
 //! requires together, such as a switch and a port.
 
+use super::matchers::option_field;
 use super::tags::{Filter, Tags};
+use super::user_classes;
 use crate::cases::DisjointClasses;
-use crate::condition::{Field, Kind};
+use crate::condition::{Condition, Field, Kind};
 use crate::limits::{CLASS_ADDRESSES_MAX, COMBINATIONS_MAX, HOST_TAG_CLASSES_MAX};
 use crate::names::relay_field;
 use crate::report::{FileLine, ImportReport};
+use crate::subscribers::name_stem;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,13 +19,14 @@ const COMBINED: &str = "This line combines subscriber tags of different identifi
     `*`, or in too many combinations. It was evaluated for each identifier separately. Check the \
     affected subscribers in hosts.jsonl, and add a host for each combination that is missing.";
 
-/// A field that dnsmasq compares as a whole.
+/// A field that a key compares as a whole. So does dnsmasq, except for the user class.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Identifier {
     Mac,
     SubscriberId,
     RemoteId,
     CircuitId,
+    UserClass,
 }
 
 /// The values of the identifiers that select a subscriber.
@@ -36,13 +40,14 @@ impl Identifier {
             Identifier::SubscriberId => "subscriber",
             Identifier::RemoteId => "remote",
             Identifier::CircuitId => "circuit",
+            Identifier::UserClass => "user-class",
         }
     }
 
     /// Returns its code in option 82.
     pub(super) fn sub_option(self) -> Option<u8> {
         match self {
-            Identifier::Mac => None,
+            Identifier::Mac | Identifier::UserClass => None,
             Identifier::SubscriberId => Some(6),
             Identifier::RemoteId => Some(2),
             Identifier::CircuitId => Some(1),
@@ -52,6 +57,7 @@ impl Identifier {
     pub(super) fn field(self) -> Field {
         match self.sub_option() {
             Some(code) => Field::new(relay_field(code), Kind::Any),
+            None if self == Identifier::UserClass => option_field(77),
             None => Field::new("chaddr", Kind::Octets),
         }
     }
@@ -61,6 +67,17 @@ pub(super) struct Subscriber {
     pub(super) identity: Identity,
     /// The tags that its identifiers set, each with the line that does so.
     pub(super) tags: BTreeMap<String, FileLine>,
+}
+
+impl Subscriber {
+    /// Returns the condition that a client has its identifiers.
+    pub(super) fn clients(&self) -> Condition {
+        let other_form = user_classes::with_length_prefix(&self.identity).unwrap_or_default();
+        Condition::all(self.identity.iter().map(|(kind, value)| {
+            let other = other_form.get(kind).filter(|other| *other != value);
+            kind.field().whole().among([value].into_iter().chain(other).cloned().collect())
+        }))
+    }
 }
 
 /// The subscribers, and the roles of their tags.
@@ -165,6 +182,7 @@ impl Subscribers {
             let tags = set.map(|(tag, place)| ((*tag).clone(), (*place).clone())).collect();
             Subscriber { identity, tags }
         }));
+        user_classes::report(&exact, &own_tags, report);
         tags.joined = holders.joined;
         own_tags.iter().for_each(|tag| tags.remove_class(tag));
         groups.iter().for_each(|(tag, place)| tags.set(tag, place, None));
@@ -196,10 +214,7 @@ fn without_class(exact: &IdentifierLines) -> BTreeSet<String> {
     // Subscribers' tags are usually numbered. A few others keep their classes, which no host hides.
     let mut by_stem: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for tag in chosen.iter().filter(|tag| exact[*tag].len() <= CLASS_ADDRESSES_MAX) {
-        by_stem
-            .entry(tag.replace(|sign: char| sign.is_ascii_digit(), ""))
-            .or_default()
-            .push(tag.clone());
+        by_stem.entry(name_stem(tag)).or_default().push(tag.clone());
     }
     let rare = Vec::from_iter(
         by_stem.into_values().filter(|tags| tags.len() <= HOST_TAG_CLASSES_MAX).flatten(),
@@ -221,7 +236,7 @@ fn disjoint(exact: &IdentifierLines) -> DisjointClasses {
         let (_, first, _) = lines.first()?;
         let is_unique =
             lines.iter().all(|(_, kind, value)| kind == first && uses[&(kind, value)] == 1);
-        is_unique.then(|| (tag.clone(), *first as usize))
+        (is_unique && *first != Identifier::UserClass).then(|| (tag.clone(), *first as usize))
     });
     groups.collect()
 }

@@ -111,7 +111,11 @@ impl Importer<'_> {
             if clients == Condition::ALWAYS && ranges.len() > 1 && !same[0].filter.0.is_empty() {
                 clients = Condition::Known.or(Condition::Known.not());
             }
-            pool.classes = self.generated.for_pool(clients, &pool.place);
+            let is_own = same.iter().all(|range| matches!(range.usage, RangeUse::Own(_)));
+            match is_own && clients.text().is_ok() {
+                true => pool.condition = clients,
+                false => pool.classes = self.generated.for_pool(clients, &pool.place),
+            }
             pool.parameters = self.parameters(&own, &level, &pool.place);
             pool.parameters.leave_out_timers(&pool.place, &mut self.report);
             subnet.pools.push(pool);

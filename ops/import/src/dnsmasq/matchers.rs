@@ -35,7 +35,11 @@ impl Tags {
                 let text: Vec<&str> = text.iter().map(|field| &field.text[..]).collect();
                 contains(option_field(60), text.join(",").into())
             }
-            "dhcp-userclass" => contains(option_field(77), text.into()),
+            "dhcp-userclass" => {
+                let fits = (1..usize::from(u8::MAX)).contains(&text.len());
+                identifier = fits.then(|| (Identifier::UserClass, text.clone().into()));
+                contains(option_field(77), text.into())
+            }
             "dhcp-circuitid" => relay(Identifier::CircuitId),
             "dhcp-remoteid" => relay(Identifier::RemoteId),
             "dhcp-subscrid" => relay(Identifier::SubscriberId),

@@ -23,6 +23,7 @@ mod subscriber_keys;
 mod tags;
 #[cfg(test)]
 mod tests;
+mod user_classes;
 mod values;
 
 pub use ranges::ServerAddress;
@@ -104,8 +105,6 @@ struct Importer<'s> {
     with_hosts: BTreeMap<Prefix, Vec<FileLine>>,
     /// The classes that admit subscribers to pools, or have them ignored.
     host_classes: Vec<Class>,
-    /// The number of further classes that the subscribers' pools with a condition need.
-    conditional_pools: usize,
     /// The option 82 of the subscriber for which each address is reserved.
     reserved_lines: BTreeMap<Ipv4Addr, Vec<u8>>,
     /// The options with so many lines and cases that they are not evaluated for each pool.
@@ -141,7 +140,6 @@ impl<'s> Importer<'s> {
             host_lines: Vec::new(),
             with_hosts: BTreeMap::new(),
             host_classes: Vec::new(),
-            conditional_pools: 0,
             reserved_lines: BTreeMap::new(),
             hopeless: BTreeSet::new(),
             names: LocalNames::default(),

@@ -1,24 +1,20 @@
 //! The ranges and `dhcp-ignore` lines that depend on the tags of subscribers.
 //!
-//! A subscriber's only address on a link is reserved for it. Any other range becomes a pool for a
-//! class to which the subscribers' hosts are assigned. Small groups on different links share such a
-//! class, because each of their hosts applies to only one link.
+//! A subscriber's only address on a link is reserved for it. Any other range becomes a pool whose
+//! `match` tests the identifiers of its few subscribers, or a class to which their hosts are assigned.
 
 use super::Importer;
 use super::identities::Subscribers;
 use super::ranges::{Range, RangeUse};
 use super::tags::Filter;
 use crate::condition::Condition;
-use crate::limits::{SPARE_CLASSES, SUBSCRIBERS_PER_LINK_CLASS_MAX};
+use crate::limits::{SINGLE_POOLS_MAX, SPARE_CLASSES, SUBSCRIBERS_PER_POOL_MAX};
 use crate::network::Class;
 use crate::prefix::Prefix;
 use crate::report::FileLine;
 use ops_config::limits::CLASSES_MAX;
 use std::collections::{BTreeMap, BTreeSet};
 
-const FIRST_ADDRESS_ONLY: &str = "Each subscriber's pool on a link needs a class, and there are too \
-    many. Only the first address of this range was reserved for the subscriber. Add a host for each \
-    further device, or let the subscribers share a pool.";
 const NO_CLASS_LEFT: &str = "The subscribers of this line need a class, and there are too many. The \
     line was evaluated as if no client had a subscriber's tag. Assign these hosts to an existing \
     class, and use it instead.";
@@ -28,14 +24,8 @@ const NO_CLASS_LEFT: &str = "The subscribers of this line need a class, and ther
 pub(super) struct Access {
     /// Its classes on every link.
     pub(super) classes: BTreeSet<String>,
-    /// Its own ranges, by their links.
-    pub(super) links: BTreeMap<Result<String, Prefix>, LinkAccess>,
-}
-
-pub(super) struct LinkAccess {
-    /// The position of its first range.
-    pub(super) range: usize,
-    pub(super) classes: BTreeSet<String>,
+    /// The position of its first own range on each link.
+    pub(super) links: BTreeMap<Result<String, Prefix>, usize>,
 }
 
 /// The clients that pass a line.
@@ -51,11 +41,6 @@ struct Audience {
 struct Classes {
     room: usize,
     by_members: BTreeMap<Vec<usize>, String>,
-    /// The classes that each link assigns to its own subscribers.
-    slots: Vec<String>,
-    slots_by_link: BTreeMap<Result<String, Prefix>, BTreeMap<Vec<usize>, usize>>,
-    /// The combinations of a slot and a further condition. Each needs another class.
-    conditional: Vec<(usize, Condition)>,
 }
 
 impl Audience {
@@ -74,8 +59,7 @@ impl Audience {
     /// Returns the condition and the subscribers, if only a few subscribers can pass.
     fn owners(&self) -> Option<&(Condition, Vec<usize>)> {
         let [only] = &self.exceptions[..] else { return None };
-        (self.usual == Condition::NEVER && only.1.len() <= SUBSCRIBERS_PER_LINK_CLASS_MAX)
-            .then_some(only)
+        (self.usual == Condition::NEVER && only.1.len() <= SUBSCRIBERS_PER_POOL_MAX).then_some(only)
     }
 }
 
@@ -90,9 +74,6 @@ impl Importer<'_> {
         let mut classes = Classes {
             room: CLASSES_MAX.saturating_sub(self.tags.classes().count() + SPARE_CLASSES),
             by_members: BTreeMap::new(),
-            slots: Vec::new(),
-            slots_by_link: BTreeMap::new(),
-            conditional: Vec::new(),
         };
         self.ignore_subscribers(subscribers, &mut classes, &mut access);
         let audiences = self.range_audiences(subscribers);
@@ -104,7 +85,8 @@ impl Importer<'_> {
             }
         }
         // Pools are exact if a subscriber's devices have hosts, or get addresses from other ranges.
-        let has_room = 2 * audiences.len() <= classes.room;
+        // Many hosts are faster to find and easier to manage.
+        let are_few = audiences.len() <= SINGLE_POOLS_MAX;
         let own = BTreeSet::from_iter(
             audiences.iter().filter_map(|(at, audience)| audience.owners().and(Some(*at))),
         );
@@ -130,32 +112,19 @@ impl Importer<'_> {
             let is_alone = |owner: &usize| counts[&(*owner, link.clone())] == 1;
             let can_reserve = *condition == Condition::ALWAYS && owners.iter().all(is_alone);
             let is_single = range.last == Some(range.first) && !overlapping.contains(&position);
-            let prefers_pools = has_room && (has_devices || with_pools.contains(&link));
-            let slot = match can_reserve && is_single && owners.len() == 1 && !prefers_pools {
-                true => None,
-                false => self.slot(&link, owners, condition, &place, &mut classes),
-            };
-            self.ranges[position].usage = match &slot {
-                Some(name) => RangeUse::Own(Condition::Member(name.clone()).and(condition.clone())),
-                None => RangeUse::Reserved,
-            };
-            if slot.is_none() && !can_reserve {
-                self.report.missing(&place, "dhcp-range", NO_CLASS_LEFT);
-                continue;
-            } else if slot.is_none() && !is_single {
-                self.report.missing(&place, "dhcp-range", FIRST_ADDRESS_ONLY);
-            }
+            let prefers_pools = are_few && (has_devices || with_pools.contains(&link));
+            self.ranges[position].usage =
+                match can_reserve && is_single && owners.len() == 1 && !prefers_pools {
+                    true => RangeUse::Reserved,
+                    false => {
+                        let lines = owners.iter().map(|owner| subscribers.all[*owner].clients());
+                        RangeUse::Own(Condition::any(lines).and(condition.clone()))
+                    }
+                };
             for owner in owners {
-                let first = LinkAccess { range: position, classes: BTreeSet::new() };
-                access[*owner]
-                    .links
-                    .entry(link.clone())
-                    .or_insert(first)
-                    .classes
-                    .extend(slot.clone());
+                access[*owner].links.entry(link.clone()).or_insert(position);
             }
         }
-        self.conditional_pools = classes.conditional.len();
         access
     }
 
@@ -253,30 +222,6 @@ impl Importer<'_> {
             passing.push(is_member.and(condition));
         }
         Condition::any(passing.into_iter().chain([others]))
-    }
-
-    /// Returns the class that stands for these subscribers on one link. `None` if there is no room.
-    fn slot(
-        &mut self,
-        link: &Result<String, Prefix>,
-        owners: &[usize],
-        condition: &Condition,
-        place: &FileLine,
-        classes: &mut Classes,
-    ) -> Option<String> {
-        let taken = classes.slots_by_link.entry(link.clone()).or_default();
-        let slot = taken.get(owners).copied().unwrap_or(taken.len());
-        let combination = (slot, condition.clone());
-        let is_new = slot == classes.slots.len();
-        let is_combined =
-            *condition != Condition::ALWAYS && !classes.conditional.contains(&combination);
-        classes.room = classes.room.checked_sub(usize::from(is_new) + usize::from(is_combined))?;
-        taken.insert(owners.to_vec(), slot);
-        classes.conditional.extend(is_combined.then_some(combination));
-        if is_new {
-            classes.slots.push(self.host_class(&format!("subscriber-pool-{}", slot + 1), place));
-        }
-        Some(classes.slots[slot].clone())
     }
 
     /// Adds a class that contains only the hosts that are assigned to it, and returns its name.

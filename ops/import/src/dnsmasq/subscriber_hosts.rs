@@ -72,10 +72,9 @@ impl Importer<'_> {
             let mut by_link = BTreeMap::from_iter(exceptions.into_iter().map(|(prefix, own)| {
                 (self.link_of(prefix), (Host { subnet: Some(prefix), ..host.clone() }, own))
             }));
-            for (link, own) in access.links {
-                let range = &ranges[own.range];
+            for (link, position) in access.links {
+                let range = &ranges[position];
                 let mut entry = Host { subnet: Some(range.prefix), ..host.clone() };
-                entry.classes.extend(own.classes);
                 let mut outer = &[range][..];
                 if range.usage == RangeUse::Reserved {
                     entry.addresses.insert(range.first);
@@ -85,6 +84,9 @@ impl Importer<'_> {
                 }
                 let settings = self.of_own_range(range, outer, had, &host.place);
                 let general = by_link.get(&link).map_or(&usual, |(_, general)| general);
+                if settings == *general && entry.addresses.is_empty() {
+                    continue;
+                }
                 if settings != *general && with_pools.contains(&link) {
                     self.report.changed(
                         &range.place,

@@ -5,6 +5,7 @@
 
 use super::Importer;
 use super::identities::{Identifier, Identity, Subscribers};
+use super::user_classes::with_length_prefix;
 use crate::condition::Condition;
 use crate::hosts::{Host, KeyKind};
 use crate::keys::Key;
@@ -72,7 +73,7 @@ impl Importer<'_> {
             .for_each(|entry| by_shape.entry(shape(entry.0)).or_default().push(entry));
         let used =
             self.tags.classes().count() + self.host_classes.len() + self.generated.first.len();
-        let mut room = CLASSES_MAX.saturating_sub(used + self.conditional_pools + SPARE_CLASSES);
+        let mut room = CLASSES_MAX.saturating_sub(used + SPARE_CLASSES);
         in_classes.retain(|shape| {
             let movable =
                 by_shape.get(shape).into_iter().flatten().filter(|entry| is_movable(entry));
@@ -111,7 +112,9 @@ impl Importer<'_> {
                     self.report.missing(&host.place, &format!("host {}", host.name), NO_KEY);
                     continue;
                 };
-                host.keys.insert((kind, key_value(identity, is_ambiguous)));
+                let forms = [Some(identity.clone()), with_length_prefix(identity)];
+                let values = forms.iter().flatten().map(|form| key_value(form, is_ambiguous));
+                host.keys.extend(values.map(|value| (kind, value)));
                 match is_moved {
                     true => moved.push((hosts.len(), own)),
                     false => self.settle_host(&mut host, own),

@@ -4,6 +4,7 @@
 use super::filter_index::FilterIndex;
 use super::identities::{IdentifierLines, JoinedTags};
 use super::lines::Line;
+use super::user_classes;
 use crate::cases::DisjointClasses;
 use crate::condition::Condition;
 use crate::network::Class;
@@ -108,11 +109,13 @@ impl Tags {
     /// Returns the tags that only whole identifiers set.
     pub(super) fn take_identifiers(&mut self) -> IdentifierLines {
         let mut exact = std::mem::take(&mut self.identifiers);
+        user_classes::remove_if_few(&mut exact);
         exact.retain(|tag, lines| lines.len() == self.classes[tag].1.len());
         for tag in self.rules.iter().flat_map(|(_, set, _)| set).map(String::as_str).chain(BUILT_IN)
         {
             exact.remove(tag);
         }
+        user_classes::add_longer_values(&mut exact);
         exact
     }
 

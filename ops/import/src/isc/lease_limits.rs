@@ -22,17 +22,24 @@ const SEVERAL_LIMITS: &str = "A client may also be in another class with a limit
     its lease in only one class, but Leasehold would enforce both limits. Make the `match if` \
     conditions mutually exclusive, and import again.";
 const NO_ROOM: &str = "Each different limit of a subclass needs a class, and there are too many.";
+const TOO_MANY: &str = "Too many classes have a limit, and no [[key]] can replace them. Use one class \
+    with `spawn with`, and import again.";
 const IPV6: &str = "`dhcpd -6` does not enforce `lease limit`. To limit the DHCPv6 leases of each \
     subscriber, define a [[key]] and set `limit` in the [[class]].";
 
 impl Importer<'_> {
     /// Returns the names of the classes whose limits can be imported, and reports the others.
     pub(super) fn exclusive_limits(&mut self, drafts: &[ClassDraft]) -> BTreeSet<String> {
-        // An import with more classes fails anyway.
-        let limited = drafts.iter().take(CLASSES_MAX).filter_map(|draft| {
+        let mut limited = Vec::from_iter(drafts.iter().filter_map(|draft| {
             draft.first_limit().map(|limit| (draft, limit, draft.limited_clients()))
-        });
-        let limited: Vec<_> = limited.collect();
+        }));
+        let excess = limited.split_off(limited.len().min(CLASSES_MAX));
+        for (draft, limit, _) in &excess {
+            match self.names.is_ipv6 {
+                true => self.report.unneeded(&draft.place, &draft.shown_limit(*limit), IPV6),
+                false => self.report_limit(draft, *limit, TOO_MANY),
+            }
+        }
         let mut names = BTreeSet::new();
         for (draft, limit, clients) in &limited {
             let overlaps = |(other, _, rivals): &(&ClassDraft, u32, Condition)| {
@@ -40,7 +47,7 @@ impl Importer<'_> {
             };
             if self.names.is_ipv6 {
                 self.report.unneeded(&draft.place, &draft.shown_limit(*limit), IPV6);
-            } else if limited.iter().any(overlaps) {
+            } else if limited.iter().chain(&excess).any(overlaps) {
                 self.report_limit(draft, *limit, SEVERAL_LIMITS);
             } else {
                 names.insert(draft.name.clone());

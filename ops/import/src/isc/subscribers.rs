@@ -1,4 +1,5 @@
-//! Turns one class per subscriber, and its pools of one address or prefix, into a host.
+//! Turns one class per subscriber, and its pools of one address or prefix, into a host. Its other
+//! pools get a `match`.
 
 use super::Importer;
 use super::classes::{ClassDraft, Subclass};
@@ -8,32 +9,27 @@ use super::members::summary;
 use super::scope::{GLOBAL, Step};
 use crate::condition::Condition;
 use crate::keys::KeyId;
-use crate::limits::{CASES_MAX, KEPT_CLASSES_MAX};
+use crate::limits::{CASES_MAX, KEPT_CLASSES_MAX, SPARE_CLASSES};
 use crate::network::{Class, Subnet};
 use crate::subscribers::differences::Moved;
-use crate::subscribers::{Candidate, PoolUse, Subscriber, Uses, fold};
+use crate::subscribers::pools::Definitions;
+use crate::subscribers::{Candidate, PoolUse, Subscriber, Uses, fold, has_one_value};
 use ops_config::limits::{CLASS_QUESTIONS_MAX, CLASSES_MAX};
 use replication_ledger::Prefix6;
 use std::collections::{BTreeMap, BTreeSet};
-
-/// The room that is left for the classes of hosts, limits and `deny` statements.
-const SPARE_CLASSES: usize = 32;
+use std::mem::take;
 
 const NOT_COUNTED: &str = "The pool of this class, and of others like it, became a reserved \
     address, which does not count toward the `lease limit`. If other pools admit these clients, \
     they can now lease one more address. Lower the `limit` in the [[class]].";
 
-/// True unless a condition compares a field with a list, whose values would get separate limits.
-fn has_one_value(condition: &Condition) -> bool {
-    match condition {
-        Condition::All(row) => row.iter().all(has_one_value),
-        other => other.equality().is_none_or(|(_, values)| values.len() == 1),
-    }
-}
-
 impl Importer<'_> {
     /// Replaces the classes that a key can tell apart. Returns the settings that have moved.
     pub(super) fn fold_classes(&mut self, drafts: &mut Vec<ClassDraft>) -> Vec<Moved> {
+        if self.has_room_for(drafts) {
+            return Vec::new();
+        }
+        self.inline_classes(drafts);
         if self.has_room_for(drafts) {
             return Vec::new();
         }
@@ -133,6 +129,53 @@ impl Importer<'_> {
             && count(&denies) < KEPT_CLASSES_MAX
     }
 
+    /// Returns all pools, and the conditions of these generated classes.
+    fn uses<'u>(&'u mut self, generated: &'u mut [Class]) -> Uses<'u> {
+        let mut pools = Subnet::pool_uses(&mut self.network.subnets);
+        for (position, (subnet, (_, blocks))) in
+            self.ipv6.subnets.iter_mut().zip(&self.subnet_blocks).enumerate()
+        {
+            for (pool, block) in subnet.pools.iter_mut().zip(blocks) {
+                let is_plain = block.is_none_or(|block| self.blocks.0[block].steps.is_empty());
+                let is_single = is_plain && pool.range.first == pool.range.last;
+                let single_in =
+                    is_single.then_some(2 * position + usize::from(pool.length.is_some()));
+                pools.push(PoolUse {
+                    classes: &mut pool.classes,
+                    condition: &mut pool.condition,
+                    single_in,
+                });
+            }
+        }
+        Uses { pools, conditions: generated.iter_mut().map(|class| &mut class.condition).collect() }
+    }
+
+    /// Gives a `match` to the subscribers' pools that no reservation can replace, and removes the
+    /// classes that served only these pools.
+    fn inline_classes(&mut self, drafts: &mut Vec<ClassDraft>) {
+        let for_unknown = self.take_classes_for_unknown();
+        let mut last = take(&mut self.generated.last);
+        let plain = drafts.iter().filter(|draft| draft.compared().is_none());
+        let declared = plain.filter_map(|draft| Some((&*draft.name, draft.condition.as_ref()?)));
+        let of_pools = last.iter().map(|class| (&*class.name, &class.condition));
+        let definitions = Definitions::new(declared.chain(of_pools), self.names.is_ipv6);
+        let inlined = self.uses(&mut last).inline_classes(&definitions, |_| true);
+        last.extend(for_unknown.into_iter().map(|(_, class)| class));
+        let used = self.uses(&mut []).names();
+        last.retain(|class| used.contains(&class.name) || !inlined.contains(&class.name));
+        let used = self.uses(&mut last).names();
+        self.generated.last = last;
+        drafts.retain(|draft| {
+            let around = self.blocks.chain(draft.outer);
+            !inlined.contains(&draft.name)
+                || used.contains(&draft.name)
+                || draft.limit.is_some()
+                || !draft.steps.is_empty()
+                || self.blocks.steps_of(&around[1..]).next().is_some()
+        });
+        drafts.iter_mut().enumerate().for_each(|(position, draft)| draft.position = position);
+    }
+
     fn find_subscribers(&mut self, drafts: &[ClassDraft]) -> Vec<Subscriber> {
         let candidates = drafts.iter().map(|draft| {
             let is_plain = draft.compared().is_none()
@@ -145,28 +188,18 @@ impl Importer<'_> {
             }
         });
         let for_unknown = self.take_classes_for_unknown();
-        let mut pools = Subnet::pool_uses(&mut self.network.subnets);
+        let (mut keys, is_ipv6) = (take(&mut self.network.keys), self.names.is_ipv6);
+        let mut generated = take(&mut self.generated);
+        let mut last = take(&mut generated.last);
+        let mut uses = self.uses(&mut last);
         for (position, class) in &for_unknown {
-            *pools[*position].classes =
+            *uses.pools[*position].classes =
                 class.condition.members().into_iter().map(str::to_owned).collect();
         }
-        for (position, (subnet, (_, blocks))) in
-            self.ipv6.subnets.iter_mut().zip(&self.subnet_blocks).enumerate()
-        {
-            for (pool, block) in subnet.pools.iter_mut().zip(blocks) {
-                let is_plain = block.is_none_or(|block| self.blocks.0[block].steps.is_empty());
-                let is_single = is_plain && pool.range.first == pool.range.last;
-                let single_in =
-                    is_single.then_some(2 * position + usize::from(pool.length.is_some()));
-                pools.push(PoolUse { classes: &mut pool.classes, single_in });
-            }
-        }
-        let mut last = std::mem::take(&mut self.generated.last);
-        let uses =
-            Uses { pools, conditions: last.iter_mut().map(|class| &mut class.condition).collect() };
-        let keys = (&mut self.network.keys, self.names.is_ipv6);
-        let subscribers = fold(&Vec::from_iter(candidates), uses, keys, &mut self.generated);
-        self.generated.last = last;
+        let subscribers =
+            fold(&Vec::from_iter(candidates), uses, (&mut keys, is_ipv6), &mut generated);
+        generated.last = last;
+        (self.network.keys, self.generated) = (keys, generated);
         let taken: BTreeSet<&usize> = subscribers.iter().flat_map(|one| &one.pools).collect();
         let mut pools = Subnet::pool_uses(&mut self.network.subnets);
         for (position, class) in for_unknown.into_iter().filter(|(at, _)| !taken.contains(at)) {

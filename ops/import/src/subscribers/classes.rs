@@ -1,7 +1,8 @@
 //! Folds the finished IPv4 classes of a configuration that has too many.
 
 use super::differences::{MOVED_POOL, Moved, report_precedence};
-use super::{Candidate, PoolUse, Uses, fold};
+use super::lease_limits::{LimitClasses, candidates};
+use super::{Candidate, Classified, PoolUse, Uses, fold};
 use crate::condition::Condition;
 use crate::generated_classes::GeneratedClasses;
 use crate::hosts::Host;
@@ -25,13 +26,23 @@ impl Subnet {
 impl Pool {
     fn uses(&mut self, subnet: usize) -> (PoolUse<'_>, &mut Parameters) {
         let single_in = (self.first == self.last).then_some(subnet);
-        (PoolUse { classes: &mut self.classes, single_in }, &mut self.parameters)
+        (
+            PoolUse { classes: &mut self.classes, condition: &mut self.condition, single_in },
+            &mut self.parameters,
+        )
     }
 }
 
-impl Network {
-    /// Returns everything in the IPv4 part that can refer to a class.
-    pub(super) fn uses(&mut self) -> Uses<'_> {
+impl Classified for Network {
+    fn is_ipv6(&self) -> bool {
+        false
+    }
+
+    fn classes(&mut self) -> &mut Vec<Class> {
+        &mut self.classes
+    }
+
+    fn uses(&mut self) -> Uses<'_> {
         let mut levels = vec![&mut self.parameters];
         levels.extend(self.shared.iter_mut().map(|shared| &mut shared.parameters));
         let mut pools = Vec::new();
@@ -49,7 +60,9 @@ impl Network {
             conditions: cases.map(|when| &mut when.condition).chain(of_classes).collect(),
         }
     }
+}
 
+impl Network {
     /// Replaces classes by hosts where possible. `self.classes` must contain all classes.
     pub(crate) fn fold_classes(
         &mut self,
@@ -57,15 +70,8 @@ impl Network {
         hosts: &mut Vec<Host>,
         report: &mut ImportReport,
     ) {
-        let assigned: BTreeSet<&String> = hosts.iter().flat_map(|host| &host.classes).collect();
-        let originals = self.classes.iter().map(|class| {
-            generated.reserve_name(&class.name);
-            let has_limit = class.rules.iter().any(|(key, _)| *key != "ignore");
-            let must_stay = has_limit || assigned.contains(&class.name);
-            let condition = if must_stay { Condition::Nobody } else { class.condition.clone() };
-            (class.name.clone(), class.place.clone(), condition)
-        });
-        let originals: Vec<_> = originals.collect();
+        self.classes.iter().for_each(|class| generated.reserve_name(&class.name));
+        let originals = candidates(self, hosts, |_| true);
         let candidates =
             originals.iter().map(|(name, place, condition)| Candidate { name, place, condition });
         let mut keys = std::mem::take(&mut self.keys);
@@ -77,8 +83,10 @@ impl Network {
         // Subscribers with the same settings share a class, at the position of the first one.
         let mut profiles: Vec<(KeyId, usize)> = Vec::new();
         let mut moved: BTreeMap<KeyId, Moved> = BTreeMap::new();
+        let mut limits = LimitClasses::default();
         for mut subscriber in subscribers {
-            let Some(class) = classes[subscriber.class].take() else { continue };
+            let Some(mut class) = classes[subscriber.class].take() else { continue };
+            limits.assign(&mut class, &mut subscriber, &self.keys, generated);
             let (key, host) = (subscriber.key, &mut subscriber.host);
             let is_same = |(own, at): &&(KeyId, usize)| {
                 let settings = classes[*at].as_ref().map(|other| (&other.parameters, &other.rules));

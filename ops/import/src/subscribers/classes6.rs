@@ -1,18 +1,26 @@
 //! Folds the finished DHCPv6 classes of a configuration that has too many.
 
 use super::differences::PRECEDENCE;
-use super::{Candidate, PoolUse, Uses, fold};
+use super::lease_limits::{LimitClasses, candidates};
+use super::{Candidate, Classified, PoolUse, Uses, fold};
 use crate::condition::Condition;
 use crate::generated_classes::GeneratedClasses;
 use crate::hosts::Host;
 use crate::keys::{KeyId, Keys};
+use crate::limits::GENERATED_CLASSES_MAX;
 use crate::network::Class;
 use crate::report::ImportReport;
 use crate::v6::hosts::Host6;
-use crate::v6::parameters::Parameters6;
+use crate::v6::parameters::{Parameters6, SECONDS_MAX};
 use crate::v6::{Network6, Pool6};
 use replication_ledger::Prefix6;
 use std::collections::{BTreeMap, BTreeSet};
+
+const HALF_PREFERRED: &str = "Too many subscribers have different lifetimes to give each a class, \
+    so this one's host has its own valid lifetime. Its preferred lifetime is now half as long.";
+const ONLY_PREFERRED: &str = "Too many subscribers have different lifetimes to give each a class, \
+    and a host cannot have only a preferred lifetime. Set `ipv6.lease` in hosts.jsonl to twice \
+    that time.";
 
 impl Pool6 {
     /// Returns its only address or prefix, if a host can take its place.
@@ -32,13 +40,12 @@ impl Network6 {
         generated: &mut GeneratedClasses,
         report: &mut ImportReport,
     ) {
-        let assigned = BTreeSet::from_iter(self.hosts.iter().flat_map(|host| &host.classes));
-        let originals = Vec::from_iter(self.classes.iter().map(|class| {
-            let has_cases = class.ipv6.as_ref().is_some_and(|own| !own.when.is_empty());
-            let must_stay = has_cases || !class.rules.is_empty() || assigned.contains(&class.name);
-            let condition = if must_stay { Condition::Nobody } else { class.condition.clone() };
-            (class.name.clone(), class.place.clone(), condition)
-        }));
+        let hosts = std::mem::take(&mut self.hosts);
+        let originals = candidates(self, &hosts, |class| {
+            class.ipv6.as_ref().is_none_or(|own| own.when.is_empty())
+                && class.rules.iter().all(|(key, _)| *key != "ignore")
+        });
+        self.hosts = hosts;
         let candidates =
             originals.iter().map(|(name, place, condition)| Candidate { name, place, condition });
         let subscribers = fold(&Vec::from_iter(candidates), self.uses(), (keys, true), generated);
@@ -47,11 +54,18 @@ impl Network6 {
         let mut classes = Vec::from_iter(self.classes.drain(..).map(Some));
         let (mut profiles, mut moved) =
             (BTreeMap::new(), BTreeMap::<KeyId, (Class, Parameters6)>::new());
-        for subscriber in subscribers {
+        let mut limits = LimitClasses::default();
+        for mut subscriber in subscribers {
             let Some(mut class) = classes[subscriber.class].take() else { continue };
+            limits.assign(&mut class, &mut subscriber, keys, generated);
             let (mut host, settings) = (subscriber.host, *class.ipv6.take().unwrap_or_default());
             let lifetimes = (settings.preferred, settings.common.lease.default);
-            if lifetimes != (None, None) {
+            let has_room =
+                profiles.len() < GENERATED_CLASSES_MAX || profiles.contains_key(&lifetimes);
+            let valid = lifetimes.1.filter(|_| !has_room).map(|time| time.clamp(1, SECONDS_MAX));
+            if lifetimes != (None, None) && !has_room {
+                report_lifetimes(&class, &settings, valid, report);
+            } else if lifetimes != (None, None) {
                 let name = profiles.entry(lifetimes).or_insert_with(|| {
                     let name = generated.free_name("subscriber-lifetimes");
                     let ipv6 = Some(
@@ -70,7 +84,7 @@ impl Network6 {
                 .or_insert((class, Parameters6::default()))
                 .1
                 .inherit(&settings);
-            let everywhere = Host6 { options: settings.options, ..Host6::default() };
+            let everywhere = Host6 { options: settings.options, valid, ..Host6::default() };
             let mut by_subnet: BTreeMap<Prefix6, Vec<Prefix6>> = BTreeMap::new();
             for (subnet, lease) in subscriber.pools.iter().map(|position| leases[position]) {
                 by_subnet.entry(subnet).or_default().push(lease);
@@ -81,13 +95,14 @@ impl Network6 {
                 leases,
                 ..everywhere.clone()
             });
-            let is_needed = !everywhere.options.is_empty() || !host.classes.is_empty();
+            let is_needed =
+                !everywhere.options.is_empty() || valid.is_some() || !host.classes.is_empty();
             let parts = local.chain(is_needed.then(|| everywhere.clone()));
             self.hosts.extend(parts.map(|part| Host { ipv6: Some(part.into()), ..host.clone() }));
         }
         self.classes = generated.first.drain(..).chain(classes.into_iter().flatten()).collect();
-        let kept =
-            self.classes.iter().filter(|class| !profiles.values().any(|name| *name == class.name));
+        let profiles = BTreeSet::from_iter(profiles.into_values());
+        let kept = self.classes.iter().filter(|class| !profiles.contains(&class.name));
         let kept = Vec::from_iter(kept.filter_map(|class| class.ipv6.as_deref()));
         for (key, (first, settings)) in &moved {
             let of_other_keys = moved.range(..key).map(|(_, (_, other))| other);
@@ -95,6 +110,16 @@ impl Network6 {
                 report.changed(&first.place, &format!("class {}", first.name), PRECEDENCE);
             }
         }
+    }
+}
+
+impl Classified for Network6 {
+    fn is_ipv6(&self) -> bool {
+        true
+    }
+
+    fn classes(&mut self) -> &mut Vec<Class> {
+        &mut self.classes
     }
 
     fn uses(&mut self) -> Uses<'_> {
@@ -104,7 +129,11 @@ impl Network6 {
             for pool in &mut subnet.pools {
                 let single_in =
                     pool.single_lease().map(|lease| 2 * position + usize::from(lease.is_address()));
-                pools.push(PoolUse { classes: &mut pool.classes, single_in });
+                pools.push(PoolUse {
+                    classes: &mut pool.classes,
+                    condition: &mut pool.condition,
+                    single_in,
+                });
                 levels.push(&mut pool.parameters);
             }
         }
@@ -117,7 +146,9 @@ impl Network6 {
                 .collect(),
         }
     }
+}
 
+impl Network6 {
     /// Removes the pools with these positions in [`Uses`], and returns their subnets and leases.
     fn take_leases(&mut self, taken: &BTreeSet<usize>) -> BTreeMap<usize, (Prefix6, Prefix6)> {
         let (mut leases, mut next) = (BTreeMap::new(), 0);
@@ -130,6 +161,26 @@ impl Network6 {
             });
         }
         leases
+    }
+}
+
+/// Reports the lifetimes of a class, unless a host with this valid lifetime has the same.
+fn report_lifetimes(
+    class: &Class,
+    old: &Parameters6,
+    valid: Option<u32>,
+    report: &mut ImportReport,
+) {
+    let shown = format!("class {}", class.name);
+    match valid {
+        None => report.missing(&class.place, &shown, ONLY_PREFERRED),
+        Some(valid)
+            if old.preferred != Some(valid.div_ceil(2))
+                || old.common.lease.default != Some(valid) =>
+        {
+            report.changed(&class.place, &shown, HALF_PREFERRED);
+        }
+        Some(_) => {}
     }
 }
 

@@ -1,5 +1,6 @@
 //! Compensates for, or reports, the differences between a class and a host that replaces it.
 
+use super::Classified;
 use crate::condition::Condition;
 use crate::generated_classes::GeneratedClasses;
 use crate::hosts::{Host, KeyKind};
@@ -173,7 +174,7 @@ impl Network {
             generated.ignore(links.and(Condition::Known.not()), &first.place);
             self.classes.append(&mut generated.last);
         }
-        let mut conditions = self.uses().conditions;
+        let mut conditions = self.uses().into_conditions();
         conditions.push(&mut advised);
         let class = replace_known(conditions, hosts, generated);
         self.classes.splice(..0, class);

@@ -79,3 +79,11 @@ fn family(terms: &[Term], rest: Vec<Condition>, all: &[(usize, Constants)]) -> O
     members.retain(|(_, values)| values.iter().all(fits));
     (members.len() > 1).then(|| Family { value: join(&|at| terms[at].clone()), condition, members })
 }
+
+/// True unless a condition compares a field with a list, whose values would get separate limits.
+pub(crate) fn has_one_value(condition: &Condition) -> bool {
+    match condition {
+        Condition::All(row) => row.iter().all(has_one_value),
+        other => other.equality().is_none_or(|(_, values)| values.len() == 1),
+    }
+}

@@ -2,14 +2,19 @@
 //!
 //! [`fold`] finds the classes and rewrites their uses. The caller then places their settings, as
 //! [`classes`] does for finished classes. [`differences`] handles the ways in which a host is more
-//! than a class.
+//! than a class. [`pools`] frees pools from classes, and [`excess`] is the last resort.
 
 mod classes;
 mod classes6;
 pub(crate) mod differences;
+pub(crate) mod excess;
 mod families;
+mod lease_limits;
+pub(crate) mod pools;
 #[cfg(test)]
 mod tests;
+
+pub(crate) use families::has_one_value;
 
 use crate::condition::Condition;
 use crate::generated_classes::GeneratedClasses;
@@ -31,6 +36,7 @@ pub(crate) struct Candidate<'c> {
 /// The classes that a pool admits.
 pub(crate) struct PoolUse<'p> {
     pub(crate) classes: &'p mut Vec<String>,
+    pub(crate) condition: &'p mut Condition,
     /// For a pool with a single lease, a number that identifies its subnet. A host can reserve only
     /// one lease for each number.
     pub(crate) single_in: Option<usize>,
@@ -40,6 +46,13 @@ pub(crate) struct PoolUse<'p> {
 pub(crate) struct Uses<'u> {
     pub(crate) pools: Vec<PoolUse<'u>>,
     pub(crate) conditions: Vec<&'u mut Condition>,
+}
+
+/// The finished configuration of one address family.
+pub(crate) trait Classified {
+    fn is_ipv6(&self) -> bool;
+    fn classes(&mut self) -> &mut Vec<Class>;
+    fn uses(&mut self) -> Uses<'_>;
 }
 
 /// A class that has become a host.
@@ -60,6 +73,11 @@ struct Usage {
     lists: Vec<usize>,
     /// The pools with a single lease for this class only, by subnet.
     pools: BTreeMap<usize, usize>,
+}
+
+/// Returns a name without its digits. The classes or tags of subscribers usually share it.
+pub(crate) fn name_stem(name: &str) -> String {
+    name.replace(|sign: char| sign.is_ascii_digit(), "")
 }
 
 /// Returns the positions of the classes that are in a family which is too large to stay.
@@ -130,7 +148,12 @@ pub(crate) fn fold(
     subscribers
 }
 
-impl Uses<'_> {
+impl<'u> Uses<'u> {
+    /// Returns all conditions, including those of the pools.
+    pub(crate) fn into_conditions(self) -> Vec<&'u mut Condition> {
+        self.pools.into_iter().map(|pool| pool.condition).chain(self.conditions).collect()
+    }
+
     fn by_class(&self) -> BTreeMap<String, Usage> {
         let mut usages: BTreeMap<String, Usage> = BTreeMap::new();
         for (position, pool) in self.pools.iter().enumerate() {
@@ -145,7 +168,8 @@ impl Uses<'_> {
             }
         }
         let mut lists = Vec::new();
-        self.conditions.iter().for_each(|condition| collect_lists(condition, &mut lists));
+        let conditions = self.pools.iter().map(|pool| &pool.condition).chain(&self.conditions);
+        conditions.for_each(|condition| collect_lists(condition, &mut lists));
         for (number, names) in (self.pools.len()..).zip(lists) {
             for name in names {
                 usages.entry(name.to_owned()).or_default().lists.push(number);
@@ -160,7 +184,8 @@ impl Uses<'_> {
             let names = classes.iter().map(|name| renamed.get(name).unwrap_or(name));
             **classes = names.filter(|name| seen.insert(*name)).cloned().collect();
         }
-        for condition in &mut self.conditions {
+        let of_pools = self.pools.iter_mut().map(|pool| &mut pool.condition);
+        for condition in of_pools.chain(&mut self.conditions) {
             **condition = condition
                 .rewritten(&|part| Some(Condition::Member(renamed.get(member(part)?)?.clone())));
         }

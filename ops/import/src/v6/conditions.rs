@@ -1,10 +1,11 @@
 //! Fits the conditions of classes and conditional settings to DHCPv6.
 
 use super::parameters::Parameters6;
-use super::{Network6, vendor};
+use super::{Network6, Subnet6, vendor};
 use crate::condition::{Condition, Field};
 use crate::generated_classes::GeneratedClasses;
 use crate::report::ImportReport;
+use crate::subscribers::Classified;
 use crate::subscribers::differences::replace_known;
 use crate::term::Term;
 use ops_config::limits::CONDITIONALS_MAX;
@@ -15,27 +16,22 @@ const NO_SUCH_FIELD: &str = "Leasehold expressions do not support this field for
 impl Network6 {
     /// Returns the global settings, and those of all subnets and pools.
     pub(super) fn levels(&mut self) -> impl Iterator<Item = &mut Parameters6> {
-        let links = self.subnets.iter_mut().flat_map(|subnet| {
-            subnet.pools.iter_mut().map(|pool| &mut pool.parameters).chain([&mut subnet.parameters])
-        });
-        links.chain([&mut self.parameters])
+        self.subnets.iter_mut().flat_map(Subnet6::levels).chain([&mut self.parameters])
     }
 
     /// Keeps the clients of hosts that replace classes unknown.
     pub(super) fn keep_subscribers_unknown(&mut self) {
-        let (mut classes, mut hosts) = (take(&mut self.classes), take(&mut self.hosts));
-        let mut names = GeneratedClasses::default();
-        classes.iter().for_each(|class| names.reserve_name(&class.name));
-        let cases = self.levels().flat_map(|level| &mut level.when).map(|when| &mut when.condition);
-        let conditions = cases.chain(classes.iter_mut().map(|class| &mut class.condition));
-        let declared = replace_known(conditions.collect(), &mut hosts, &mut names);
-        (self.classes, self.hosts) = (declared.into_iter().chain(classes).collect(), hosts);
+        let (mut hosts, mut names) = (take(&mut self.hosts), GeneratedClasses::default());
+        self.classes.iter().for_each(|class| names.reserve_name(&class.name));
+        let declared = replace_known(self.uses().into_conditions(), &mut hosts, &mut names);
+        self.known_class = declared.as_ref().map(|class| class.name.clone());
+        self.classes.splice(..0, declared);
+        self.hosts = hosts;
     }
 
-    /// True if a class or a conditional setting depends on whether a client is known.
+    /// True if a class, a pool or a conditional setting depends on whether a client is known.
     pub(super) fn uses_known(&mut self) -> bool {
-        self.classes.iter().any(|class| class.condition.uses_known())
-            || self.levels().any(|level| level.when.iter().any(|it| it.condition.uses_known()))
+        self.uses().into_conditions().iter().any(|condition| condition.uses_known())
     }
 
     /// Removes the conditional settings that network.toml cannot have.

@@ -31,6 +31,7 @@ pub(super) fn join(
     hosts6: Vec<Host>,
     subnets: &mut [Subnet6],
     known: Known,
+    known_class: Option<&String>,
     report: &mut ImportReport,
 ) {
     report_order(&hosts6, report);
@@ -68,7 +69,8 @@ pub(super) fn join(
         }
     }
     let others = own.iter().filter(|_| known == Known::Everywhere);
-    let others: Vec<Host> = others.filter_map(|host| elsewhere(host, &mut used)).collect();
+    let others: Vec<Host> =
+        others.filter_map(|host| elsewhere(host, known_class, &mut used)).collect();
     hosts.extend(own.into_iter().chain(others));
 }
 
@@ -86,11 +88,16 @@ fn own_link(host: &Host, subnets: &[Subnet6]) -> Option<Link> {
 }
 
 /// Returns a host that only makes this one's client known on other links, unless it is already.
-fn elsewhere(host: &Host, used: &mut UsedKeys) -> Option<Host> {
+fn elsewhere(host: &Host, known_class: Option<&String>, used: &mut UsedKeys) -> Option<Host> {
     let keys = host.keys.iter().filter(|key| host.is_known && used.insert(((*key).clone(), None)));
     let keys: BTreeSet<HostKey> = keys.cloned().collect();
     (!keys.is_empty()).then(|| Host {
         keys,
+        classes: known_class
+            .into_iter()
+            .filter(|name| host.classes.contains(*name))
+            .cloned()
+            .collect(),
         note: Some("known to the pools of other links".to_owned()),
         ipv6: Some(Box::default()),
         ..Host::new(&format!("{}-elsewhere", host.name), &host.place)

@@ -43,6 +43,8 @@ pub(crate) struct Network6 {
     pub(crate) hosts: Vec<Host>,
     /// True if a host makes its client `known` even on links where the host does not apply.
     pub(crate) knows_hosts_everywhere: bool,
+    /// The class that has replaced `known`, once the classes are settled.
+    known_class: Option<String>,
     /// Empty until the pools of the subnets are settled.
     prefix_pools: Vec<PrefixPool>,
 }
@@ -84,6 +86,8 @@ pub(crate) struct Pool6 {
     pub(crate) place: FileLine,
     /// The classes whose clients get a lease. Empty if all do.
     pub(crate) classes: Vec<String>,
+    /// The `match` that they must satisfy too. It has a text, and only fields of DHCPv6.
+    pub(crate) condition: Condition,
     pub(crate) parameters: Parameters6,
 }
 
@@ -97,6 +101,7 @@ impl Network6 {
             subnets: Vec::new(),
             hosts: Vec::new(),
             knows_hosts_everywhere: false,
+            known_class: None,
             prefix_pools: Vec::new(),
         }
     }
@@ -149,6 +154,11 @@ impl Subnet6 {
         }
     }
 
+    /// Returns the settings of its pools, and its own.
+    pub(crate) fn levels(&mut self) -> impl Iterator<Item = &mut Parameters6> {
+        self.pools.iter_mut().map(|pool| &mut pool.parameters).chain([&mut self.parameters])
+    }
+
     pub(crate) fn link(&self) -> Link {
         self.network.clone().map_or(Link::Subnet(self.prefix), Link::Network)
     }
@@ -196,7 +206,16 @@ impl Pool6 {
     /// Returns a pool for all clients, without settings of its own.
     pub(crate) fn new(range: Range6, length: Option<u8>, place: &FileLine) -> Pool6 {
         let (place, parameters) = (place.clone(), Parameters6::default());
-        Pool6 { range, length, link_subnet: None, id: None, place, classes: Vec::new(), parameters }
+        Pool6 {
+            range,
+            length,
+            link_subnet: None,
+            id: None,
+            place,
+            classes: Vec::new(),
+            condition: Condition::ALWAYS,
+            parameters,
+        }
     }
 
     /// Returns its range, as a prefix if it is one.
@@ -207,10 +226,16 @@ impl Pool6 {
         }
     }
 
-    /// Returns the keys for its classes, lifetimes and options.
+    /// Returns the keys for its clients, lifetimes and options.
     fn rules(&self) -> Vec<(&'static str, Value)> {
         let [lease, _, options] = self.parameters.tables();
-        given([("classes", json!(self.classes)), lease, options, self.parameters.cases()])
+        given([
+            ("classes", json!(self.classes)),
+            ("match", json!(self.condition.restriction())),
+            lease,
+            options,
+            self.parameters.cases(),
+        ])
     }
 }
 

@@ -7,7 +7,7 @@ use crate::network::SectionWriter;
 use crate::report::ImportReport;
 use replication_ledger::{Prefix6, PrefixPool as Limits, Range6};
 use serde_json::json;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A `[[prefix_pool]]`.
 pub(super) struct PrefixPool {
@@ -62,11 +62,9 @@ pub(super) fn collect(subnets: &mut [Subnet6], report: &mut ImportReport) -> Vec
         }
     });
     let groups: Vec<Vec<PrefixPool>> = groups.collect();
-    for (at, position) in uses {
-        let names = &mut subnets[at].prefix_pools;
-        if !names.contains(&groups[position][0].name) {
-            names.extend(groups[position].iter().map(|pool| pool.name.clone()));
-        }
+    let mut seen = BTreeSet::new();
+    for (at, position) in uses.into_iter().filter(|pair| seen.insert(*pair)) {
+        subnets[at].prefix_pools.extend(groups[position].iter().map(|pool| pool.name.clone()));
     }
     let mut pools: Vec<PrefixPool> = groups.into_iter().flatten().collect();
     pools.sort_by_key(|pool| pool.prefix);

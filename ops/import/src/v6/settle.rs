@@ -11,6 +11,7 @@ use crate::hosts::Host;
 use crate::leases::Leases;
 use crate::network::{Class, Network};
 use crate::report::{FileLine, ImportReport};
+use crate::subscribers::excess::{self, Room};
 use replication_ledger::{Prefix6, Range6};
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
@@ -79,12 +80,19 @@ impl Network6 {
         };
         self.keep_subscribers_unknown();
         self.settle_classes(classes, report);
+        let mut hosts6 = std::mem::take(&mut self.hosts);
+        excess::fit(self, &mut hosts6, Room::beside(classes), report);
+        self.hosts = hosts6;
+        for subnet in &mut self.subnets {
+            subnet.pools.retain(|pool| pool.condition != Condition::NEVER);
+        }
         lifetimes::settle(self, report);
         classes.append(&mut self.classes);
         self.prefix_pools = prefix_pools::collect(&mut self.subnets, report);
         self.subnets.iter_mut().for_each(|subnet| subnet.settle_pools(leases, report));
         let reserved = hosts::check_leases(&mut self.hosts, &self.subnets, report);
-        join::join(hosts, std::mem::take(&mut self.hosts), &mut self.subnets, known, report);
+        let (hosts6, known_class) = (std::mem::take(&mut self.hosts), self.known_class.as_ref());
+        join::join(hosts, hosts6, &mut self.subnets, known, known_class, report);
         let links = self.subnets.iter().flat_map(Subnet6::on_link).map(Prefix6::single);
         for taken in links.chain(reserved.keys().copied()) {
             let pools = near(&mut self.prefix_pools, taken).iter_mut();
@@ -100,9 +108,10 @@ impl Network6 {
     /// True if a pool has this lease. Otherwise no pool may give out a part of it.
     fn admit(&mut self, lease: Prefix6, place: &FileLine, report: &mut ImportReport) -> bool {
         let subnet = Subnet6::find(&self.subnets, lease.address).filter(|_| lease.is_address());
-        let mut of_addresses = subnet.iter().flat_map(|at| &self.subnets[*at].pools);
+        let pools = subnet.map_or(&[][..], |at| &self.subnets[at].pools);
+        let next = pools.partition_point(|pool| pool.range.last < lease.address);
         let of_prefixes = near(&mut self.prefix_pools, lease);
-        if of_addresses.any(|pool| pool.range.contains(lease.address))
+        if pools.get(next).is_some_and(|pool| pool.range.contains(lease.address))
             || of_prefixes.iter().any(|pool| pool.delegates(lease))
         {
             return true;
@@ -212,8 +221,8 @@ impl Network6 {
             }
         }
         let pools = self.subnets.iter().flat_map(|subnet| &subnet.pools);
-        let by_pool = pools.map(|pool| (&pool.classes, &pool.place));
-        crate::settle::settle_classes(&mut self.classes, by_pool, &self.hosts, report);
+        let by_pool = pools.map(|pool| (&pool.classes, &pool.condition, &pool.place));
+        crate::settle::settle_classes(&mut self.classes, by_pool, &mut self.hosts, report);
         let mut names = GeneratedClasses::default();
         others.iter().chain(&self.classes).for_each(|class| names.reserve_name(&class.name));
         let own: BTreeSet<_> = self.classes.iter().map(|class| &class.name).collect();
@@ -238,7 +247,9 @@ impl Network6 {
         }
         for pool in self.subnets.iter_mut().flat_map(|subnet| &mut subnet.pools) {
             pool.classes = pool.classes.iter().map(new_name).collect();
+            pool.condition = pool.condition.replacing(&members, 0);
         }
+        self.known_class = self.known_class.as_ref().map(new_name);
         for host in &mut self.hosts {
             host.classes = host.classes.iter().map(new_name).collect();
         }

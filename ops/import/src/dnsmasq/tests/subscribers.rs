@@ -66,20 +66,33 @@ fn a_switch_and_a_port_become_one_key() {
 }
 
 #[test]
-fn pools_of_subscribers_share_classes_across_links() {
-    let lines = |mask| {
-        let range = |number| format!("10.{}.{}", 1 + number / 200, number % 200);
-        let own = (0..300).map(|number| {
-            let range = format!("{0}.1,{0}.6,{mask}", range(number));
-            format!("dhcp-circuitid=set:c{number},flat{number}\ndhcp-range=tag:c{number},{range}\n")
-        });
-        String::from_iter(own)
+fn larger_ranges_become_pools_with_an_expression() {
+    let lines = |tags: &str| {
+        String::from_iter((0..300).map(|number| {
+            let start = format!("10.{}.{}", 1 + number / 200, number % 200);
+            let range =
+                format!("tag:c{number}{tags},{start}.1,{start}.6,255.0.0.0,{}m", 9 + number);
+            format!("dhcp-circuitid=set:c{number},flat{number}\ndhcp-range={range}\n")
+        }))
     };
+    let pool = "\"10.2.99.1-10.2.99.6\"\nmatch = 'relay.circuit-id = \"flat299\"'\nlease = { default = \"5h8m\"";
+    check_lines(&[&lines("")], &[pool, "![[class]]", "![[key]]", EXACT]);
+    check_lines(&[&lines(",tag:known")], &["= \"flat299\" and known'", "![[class]]", EXACT]);
+}
+
+#[test]
+fn many_user_classes_become_hosts() {
+    let lines = |count| each(count, "dhcp-userclass=set:c#,u#\ndhcp-option=tag:c#,42,@");
     let host =
-        r#""subnet":"10.2.7.0/24","key":["circuit=flat207"],"classes":["subscriber-pool-1"]"#;
-    check_lines(&[&lines("255.255.255.0")], &[host, "!subscriber-pool-2", EXACT]);
-    let last = r#"["circuit=flat299"],"address":["10.2.99.1"]"#;
-    check_lines(&[&lines("255.0.0.0")], &["subscriber-pool-200", last, "Only the first address"]);
+        r#"{"name":"c2-c29-c299","key":["user-class=0x0475323939","user-class=u299"],"options""#;
+    check_lines(&[SHARED, &lines(300)], &[host, "whose whole user class", "!NOT CARRIED OVER"]);
+    check_lines(&[SHARED, &lines(10)], &["contains \"u9\"", "![[key]]"]);
+}
+
+#[test]
+fn lease_times_beyond_the_classes_are_fixed_in_hosts() {
+    let lines = each(300, "dhcp-circuitid=set:c#,flat#\ndhcp-range=tag:c#,@,@,255.255.0.0,1#m");
+    check_lines(&[&lines], &[r#""address":["10.0.1.100"],"lease":"3h19m"}"#, "!NOT CARRIED OVER"]);
 }
 
 #[test]
@@ -152,7 +165,7 @@ fn devices_with_a_host_keep_the_address_of_their_line() {
     let lines = "dhcp-circuitid=set:c#,flat#\ndhcp-range=tag:c#,@,@,255.255.0.0";
     let host = "dhcp-host=2:0:0:0:0:1,5m\n";
     check_lines(&[host, &each(10, lines)], &["classes = [\"c9\"]", "![[key]]", EXACT]);
-    check_lines(&[host, &each(90, lines)], &["classes = [\"subscriber-pool-90\"]", EXACT]);
+    check_lines(&[host, &each(90, lines)], &["match = 'relay.circuit-id = \"flat89\"'", EXACT]);
     check_lines(&[host, &each(300, lines)], &["![[subnet.pool]]", "only its first matching host"]);
 }
 
@@ -188,7 +201,7 @@ fn bootp_clients_do_not_get_the_address_of_their_line() {
 #[test]
 fn further_devices_keep_the_settings_of_the_shared_range() {
     let lines = "dhcp-circuitid=set:c#,flat#\ndhcp-range=tag:c#,@,@,255.255.0.0,5h";
-    check_lines(&[SHARED, &each(90, lines)], &["classes = [\"subscriber-pool-90\"]", EXACT]);
+    check_lines(&[SHARED, &each(90, lines)], &["match = 'relay.circuit-id = \"flat89\"'", EXACT]);
     check_lines(&[SHARED, &each(300, lines)], &["![[subnet.pool]]", "from another range"]);
 }
 

@@ -161,3 +161,92 @@ fn pool_for_the_unknown_clients_of_a_subscriber_becomes_a_host() {
         ],
     );
 }
+
+/// Returns 300 classes and a subnet with a pool of four addresses for each. `#` is their number.
+fn larger_pools(class_body: &str, pool_body: &str) -> String {
+    subnet(&repeat(300, |n| {
+        let start = format!("10.{}.{}", n / 100, n % 100);
+        format!(
+            "class \"c{n}\" {{ match if option agent.circuit-id = \"p{n}\"; {class_body} }}
+             pool {{ range {start}.1 {start}.4; allow members of \"c{n}\"; {pool_body} }}"
+        )
+        .replace('#', &n.to_string())
+    }))
+}
+
+#[test]
+fn larger_pools_get_an_expression_in_place_of_their_class() {
+    let pool = "\"10.2.99.1-10.2.99.4\"\nmatch = 'relay.circuit-id = \"p299\"'";
+    check(&larger_pools("", ""), &[pool, "![[class]]", "![[key]]", EVERYTHING]);
+    let host = r#""key":["subscriber=p299"],"boot":{"file":"299"}"#;
+    check(&larger_pools("filename \"#\";", ""), &[pool, host, EVERYTHING]);
+    check(&larger_pools("lease limit 2;", ""), &[pool, "addresses = 2, per =", EVERYTHING]);
+}
+
+#[test]
+fn pools_for_known_clients_of_a_subscriber_get_an_expression() {
+    let denied = "deny unknown-clients;";
+    check(&subnet(&own_pools("", denied)), &["= \"249\" and known'", "![[class]]", EVERYTHING]);
+    let with_hosts = ["= \"p299\" and member \"declared-hosts\"'", EVERYTHING];
+    check(&larger_pools("filename \"#\";", denied), &with_hosts);
+}
+
+#[test]
+fn lease_times_beyond_the_classes_are_fixed_in_hosts() {
+    let classes = larger_pools("default-lease-time 1#0;", "");
+    let pieces = [r#"=p299"],"lease":"3h36m30s""#, "a fixed `lease`", "!NOT CARRIED OVER"];
+    check(&classes, &pieces);
+    check(&format!("max-lease-time 7200; {classes}"), &[r#"=p299"],"lease":"2h""#]);
+}
+
+#[test]
+fn classes_that_nothing_can_replace_are_left_out_and_listed() {
+    let classes = larger_pools("filename \"#\";", "")
+        .replace("match if", "match if option agent.remote-id ~= \"^a\" or");
+    let phones = r#"class "phones" { match if exists user-class; filename "phone"; }"#;
+    check(
+        &format!("{classes} {phones}"),
+        &["name = \"phones\"", "name = \"c254\"", "!name = \"c255\"", ": class c255\n", "\"p299\""],
+    );
+}
+
+#[test]
+fn dhcpv6_pools_get_an_expression() {
+    let pools = repeat(300, |n| {
+        format!(
+            "class \"c{n}\" {{ match if v6relay(1, option dhcp6.interface-id) = \"p{n}\"; }}
+             pool6 {{ range6 fd00::{n}:0/120; allow members of \"c{n}\"; deny unknown-clients; }}
+             pool6 {{ prefix6 fd01:{n}:: fd01:{n}:0:300:: /56; allow members of \"c{n}\"; }}"
+        )
+    });
+    let import = dhcpd(None, &format!("subnet6 fd00::/64 {{ {pools} }}"), ["", ""]);
+    crate::v6::tests::check(import, &["\"p299\" and known'", "\"p299\"'\n", "![[class]]"]);
+}
+
+#[test]
+fn the_conditions_of_a_host_can_test_a_class_of_subscribers() {
+    let class = r#"class "ports" { match option agent.circuit-id; option ntp-servers 10.0.0.1; }"#;
+    let host = "host h { hardware ethernet 2:0:0:0:0:1;
+        option dhcp-parameter-request-list = concat(option dhcp-parameter-request-list, 2a); }";
+    check(
+        &format!("{class} {} {} {host}", subclasses(1001, |_| String::new()), subnet("")),
+        &[r#""classes":["ports","ports-assigned"]"#, "!defined later"],
+    );
+}
+
+#[test]
+fn an_overridden_setting_of_a_group_is_reported() {
+    let earlier = r#"group { filename "pxe"; class "pxe" { match if exists user-class; } }"#;
+    let files = subclasses(100, |n| format!("filename \"{n}.cfg\";"));
+    check(&format!("{earlier} {PORTS} {files}"), &["can now take precedence"]);
+}
+
+#[test]
+fn a_dhcpv6_host_stays_known_on_other_links() {
+    let class = r#"class "ports" { match v6relay(1, option dhcp6.interface-id); }"#;
+    let rest = "subnet6 fd00:1::/64 { pool6 { range6 fd00:1::/120; deny unknown-clients; } }
+        subnet6 fd00:2::/64 { host h { hardware ethernet 2:0:0:0:0:1; fixed-address6 fd00:2::7; } }";
+    let config = format!("{class} {} {rest}", subclasses(1001, |_| String::new()));
+    let host = r#""h-elsewhere","mac":["02:00:00:00:00:01"],"classes":["declared-hosts"]"#;
+    check_pieces(dhcpd(None, &config, ["", ""]), &[host]);
+}

@@ -188,11 +188,13 @@ impl Importer<'_> {
         if let Some(valid) = valid
             && (times.default, own.preferred) != (Some(valid), Some(valid.div_ceil(2)))
         {
-            let advice = format!(
-                "This host's leases now have a valid lifetime of {}. The preferred lifetime is \
-                 half the valid lifetime.",
-                display_duration(valid.into())
-            );
+            let mut advice =
+                "A host's preferred lifetime is now half the valid lifetime.".to_owned();
+            if times.default != Some(valid) {
+                let time = display_duration(valid.into());
+                advice =
+                    format!("This host's leases now have a valid lifetime of {time}. {advice}");
+            }
             report.changed(&host.place, &shown, advice);
         }
         valid

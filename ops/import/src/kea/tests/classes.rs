@@ -133,3 +133,38 @@ fn the_choice_of_the_relay_agent_is_reported_once() {
     let config = json!({"Dhcp6": {"client-classes": classes}});
     check(&config.to_string(), &["closest to the client", "== 'a'", "!== 'b'"]);
 }
+
+/// Returns a server with 300 classes that have these further keys, each with a pool. `#` is their
+/// number.
+fn with_subscribers(family: u8, keys: &str) -> String {
+    let list = |each: &str| {
+        let items = (100..400).map(|number: u32| {
+            let address = format!("10.{}.{}", number / 100, number % 100);
+            each.replace('#', &number.to_string()).replace('@', &address)
+        });
+        Vec::from_iter(items).join(",")
+    };
+    let (field, subnet, pool) = match family {
+        4 => ("relay4[1]", "10.0.0.0/8", "@.1 - @.4"),
+        _ => ("relay6[-1].option[18]", "fd00::/64", "fd00::#:0/120"),
+    };
+    let classes = list(&format!(r#"{{"name": "c#", "test": "{field}.hex == 'p#'" {keys}}}"#));
+    let pools = list(&format!(r#"{{"pool": "{pool}", "client-class": "c#"}}"#));
+    format!(
+        r#"{{"Dhcp{family}": {{"hooks-libraries": [{{"library": "libdhcp_limits.so"}}],
+        "client-classes": [{classes}],
+        "subnet{family}": [{{"id": 1, "subnet": "{subnet}", "pools": [{pools}]}}]}}}}"#
+    )
+}
+
+#[test]
+fn subscribers_keep_their_pools_limits_and_lifetimes() {
+    let limit = r#", "user-context": {"limits": {"address-limit": 2}}"#;
+    for (family, counted) in [(4, "addresses"), (6, "addresses6")] {
+        check(&with_subscribers(family, ""), &["= \"p399\"'", "![[class]]"]);
+        let per_key = format!("limit = {{ {counted} = 2, per = \"subscriber\" }}");
+        check(&with_subscribers(family, limit), &[&per_key, "!name = \"c399\""]);
+        let lifetimes = with_subscribers(family, r#", "valid-lifetime": #0"#);
+        check(&lifetimes, &[r#""lease":"1h6m30s""#, "!was left out"]);
+    }
+}

@@ -74,13 +74,7 @@ impl Importer<'_> {
             BTreeSet::from_iter(network.classes.iter().flat_map(|class| class.parameters.codes()));
         for subnet in &mut network.subnets {
             stronger.extend(subnet.reservations.iter().flat_map(|own| own.parameters.codes()));
-            links.extend(
-                subnet
-                    .pools
-                    .iter_mut()
-                    .map(|pool| &mut pool.parameters)
-                    .chain([&mut subnet.parameters]),
-            );
+            links.extend(subnet.levels());
         }
         for host in &self.out.hosts {
             stronger.extend(
@@ -157,12 +151,17 @@ impl Importer<'_> {
     fn put_hosts_first(&mut self, classes: &mut Vec<KeaClass<Parameters>>) {
         let start = classes.partition_point(|it| it.turn <= Turn::OfHost);
         let (mut copies, mut before) = (Vec::new(), Parameters::default());
-        for KeaClass { class, settings, .. } in classes[start..].iter().take(CLASSES_MAX) {
+        let assigned = self.out.hosts.iter().flat_map(|host| host.classes.clone());
+        let assigned = BTreeSet::from_iter(assigned);
+        for KeaClass { class, settings, .. } in &classes[start..] {
             let own = settings.beside(&Parameters::default());
-            let mut hosts =
-                self.out.hosts.iter_mut().filter(|it| it.classes.contains(&class.name)).peekable();
-            if own.beside(&before) != own && hosts.peek().is_some() {
+            if assigned.contains(&class.name)
+                && own.beside(&before) != own
+                && copies.len() < CLASSES_MAX
+            {
                 let name = self.out.generated.free_name(&format!("{}-hosts", class.name));
+                let hosts =
+                    self.out.hosts.iter_mut().filter(|host| host.classes.contains(&class.name));
                 hosts.for_each(|host| _ = host.classes.insert(name.clone()));
                 let class = Class::new(name, &class.place, Condition::Nobody);
                 copies.push(KeaClass { turn: Turn::OfHost, class, settings: settings.clone() });

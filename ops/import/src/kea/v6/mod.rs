@@ -67,13 +67,7 @@ impl Importer<'_> {
         for (position, subnet) in network.subnets.iter_mut().enumerate() {
             let pools = subnet.pools.iter_mut().map(|pool| &mut pool.parameters);
             local.place(position, (&mut subnet.parameters, pools), &[], of_classes, self.report);
-            links.extend(
-                subnet
-                    .pools
-                    .iter_mut()
-                    .map(|pool| &mut pool.parameters)
-                    .chain([&mut subnet.parameters]),
-            );
+            links.extend(subnet.levels());
         }
         let of_hosts = network.hosts.iter().flat_map(|host| &host.ipv6).map(|own| &own.options);
         let of_classes =

@@ -5,6 +5,7 @@ use crate::condition::Condition;
 use crate::kea::options::NEVER_SEND;
 use crate::options::Sending;
 use crate::report::{FileLine, ImportReport};
+use crate::subscribers::subscriber_classes;
 use crate::v6::Network6;
 use crate::v6::options::Options6;
 use crate::v6::parameters::{Parameters6, When6};
@@ -90,8 +91,9 @@ pub(super) fn move_below_subnets(
     let contested = links().map(|level| &level.options).chain(tagged);
     let contested: BTreeSet<_> =
         contested.flat_map(Options6::keys).chain(overridden.map(|code| (None, code))).collect();
-    let mut moved = Vec::new();
-    for class in &mut network.classes {
+    // A part of the subscribers would use up all `when` sections.
+    let (mut moved, of_subscribers) = (Vec::new(), subscriber_classes(&network.classes));
+    for (position, class) in network.classes.iter_mut().enumerate() {
         let Some(own) = &mut class.ipv6 else { continue };
         let condition = Condition::Member(class.name.clone());
         moved.extend(
@@ -105,13 +107,14 @@ pub(super) fn move_below_subnets(
         if options.is_empty() {
             continue;
         }
-        if moved.len() + network.parameters.when.len() < CONDITIONALS_MAX {
+        let has_room = moved.len() + network.parameters.when.len() < CONDITIONALS_MAX;
+        if has_room && !of_subscribers.contains(&position) {
             moved.push(When6 { place: class.place.clone(), condition, parameters: options.into() });
         } else {
             own.options = own.options.within(&options);
-            let advice = "This class's options now take precedence over subnet and pool options. \
-                To keep a subnet's own options, exclude that subnet in the class's `match` \
-                expression.";
+            let advice = "This class's options now take precedence over subnet and pool options, \
+                and can override those of other classes. To keep a subnet's own options, exclude \
+                that subnet in the class's `match` expression.";
             report.changed(&class.place, &class.name, advice);
         }
     }
