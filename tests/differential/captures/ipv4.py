@@ -4,7 +4,7 @@ import json
 
 import lab
 from captures.clients4 import BLOCKED_MAC, CABLE, CAMERA_MAC, PRINTER_MAC, Clients, DhcpdClients
-from captures.scenario import Mistake, Scenario
+from captures.scenario import Mistake, Scenario, of_dhcpd, of_kea
 from packets import SERVER
 
 CAMERA = f"host camera {{ hardware ethernet {CAMERA_MAC}; fixed-address 10.1.0.190; }}"
@@ -109,14 +109,11 @@ COMMON = [
 
 SCENARIOS = [
     Scenario(
-        "dhcpd",
-        DHCPD,
-        ["dhcpd", "-4", "-d", "-cf", "server.conf", "-lf", "leases", "--no-pid", "eth0"],
-        "Server starting service",
-        ["isc-dhcpd"],
-        lab.Machine,
-        DhcpdClients,
-        [
+        **of_dhcpd(4),
+        configuration=DHCPD,
+        machine=lab.Machine,
+        traffic=DhcpdClients,
+        mistakes=[
             *COMMON,
             Mistake("a limit for a whole class", "unserved: class_limit", "spawn with option agent.remote-id;"),
             Mistake("a missing reservation inside a pool", "unlisted_lease", CAMERA, severity="unknown"),
@@ -125,17 +122,14 @@ SCENARIOS = [
             Mistake("a server that is not authoritative", "no_nak", "authoritative;"),
             Mistake("a forbidden requestor", "unserved: query_not_permitted", follows_review=False),
         ],
-        f'\n[leasequery]\npermitted = ["{CABLE}/32"]\n',
+        manual_settings=f'\n[leasequery]\npermitted = ["{CABLE}/32"]\n',
     ),
     Scenario(
-        "kea",
-        kea(),
-        ["kea-dhcp4", "-c", "server.conf"],
-        "DHCP4_STARTED",
-        ["kea"],
-        lab.Machine,
-        Clients,
-        [*COMMON, Mistake("a client that is no longer blocked", "ignored_before", '"DROP"', '"unused"')],
+        **of_kea(4),
+        configuration=kea(),
+        machine=lab.Machine,
+        traffic=Clients,
+        mistakes=[*COMMON, Mistake("a client that is no longer blocked", "ignored_before", '"DROP"', '"unused"')],
     ),
     Scenario(
         "dnsmasq",

@@ -5,7 +5,7 @@ import struct
 import time
 
 import lab
-from captures.scenario import Mistake, Scenario
+from captures.scenario import Mistake, Scenario, of_dhcpd, of_kea
 from v6 import packets as p
 from v6.machine import Machine
 from v6.packets import Layer, Message, Reply, Type
@@ -115,15 +115,6 @@ MISTAKES = [
 ]
 
 SCENARIOS = [
-    Scenario(
-        "dhcpd6",
-        DHCPD,
-        ["dhcpd", "-6", "-d", "-cf", "server.conf", "-lf", "leases", "--no-pid", "eth0"],
-        "Server starting service",
-        ["isc-dhcpd", "-6"],
-        Machine,
-        Clients,
-        MISTAKES,
-    ),
-    Scenario("kea6", kea(), ["kea-dhcp6", "-c", "server.conf"], "DHCP6_STARTED", ["kea"], Machine, Clients, MISTAKES),
+    Scenario(**server, configuration=configuration, machine=Machine, traffic=Clients, mistakes=MISTAKES)
+    for server, configuration in ((of_dhcpd(6), DHCPD), (of_kea(6), kea()))
 ]

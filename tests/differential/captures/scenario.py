@@ -46,3 +46,22 @@ class Scenario:
     mistakes: list[Mistake]
     # What review.txt asks the operator to add to network.toml.
     manual_settings: str = ""
+
+
+def of_dhcpd(version: int) -> dict[str, str | list[str]]:
+    """Returns the fields of a scenario that depend only on the server."""
+    return {
+        "name": "dhcpd6" if version == 6 else "dhcpd",
+        "command": ["dhcpd", f"-{version}", "-d", "-cf", "server.conf", "-lf", "leases", "--no-pid", "eth0"],
+        "ready": "Server starting service",
+        "importer": ["isc-dhcpd", "-6"] if version == 6 else ["isc-dhcpd"],
+    }
+
+
+def of_kea(version: int) -> dict[str, str | list[str]]:
+    return {
+        "name": "kea6" if version == 6 else "kea",
+        "command": [f"kea-dhcp{version}", "-c", "server.conf"],
+        "ready": f"DHCP{version}_STARTED",
+        "importer": ["kea"],
+    }
