@@ -8,7 +8,7 @@ import shutil
 import signal
 import tempfile
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -28,6 +28,7 @@ SERVERS = {
     "dnsmasq": (dnsmasq, announcements.DNSMASQ),
 }
 ATTEMPTS_MAX = 3
+SEEDS_PER_REPLACEMENT = 50
 WIRES = itertools.count()
 THREAD = threading.local()
 
@@ -114,31 +115,40 @@ def check(name: str, seed: int, keep: Path | None = None, plant: Callable[[str],
             return result
 
 
-def run(name: str, seeds: range, keep: Path | None, jobs: int) -> bool:
-    """Returns True if all configurations pass."""
-    counts, rules = collections.Counter(), collections.Counter()
+def results(name: str, seeds: range, keep: Path | None, jobs: int) -> Iterator[tuple[int, Result]]:
+    """A configuration that crashes the old server is replaced by a further seed, up to a limit."""
+    spare = iter(range(seeds.stop, seeds.stop + 1 + len(seeds) // SEEDS_PER_REPLACEMENT))
+    waiting = list(seeds)
     with ThreadPoolExecutor(jobs) as threads:
-        for seed, result in zip(seeds, threads.map(lambda seed: check(name, seed, keep), seeds), strict=True):
-            counts.update(result.counts, passed=result.has_passed and not result.counts["crashed"])
-            rules.update(result.rules)
-            if not result.has_passed:
-                by_field = {difference.field: difference for difference in reversed(result.unannounced)}
-                reasons = [result.error, *getattr(result.error, "__notes__", [])] if result.error else by_field.values()
-                print(
-                    f"FAILED: run.py --servers {name} --seed {seed} --count 1 --keep FOLDER",
-                    *reasons,
-                    sep="\n  ",
-                    flush=True,
-                )
+        while waiting:
+            current, waiting = waiting, []
+            for seed, result in zip(current, threads.map(lambda seed: check(name, seed, keep), current), strict=True):
+                if result.counts["crashed"]:
+                    print(f"{name}, seed {seed}: NOT COMPARED, because {name} itself crashed", flush=True)
+                    waiting += itertools.islice(spare, 1)
+                yield seed, result
+
+
+def run(name: str, seeds: range, keep: Path | None, jobs: int) -> bool:
+    """Returns True if as many configurations as there are seeds were compared, and all passed."""
+    counts, rules = collections.Counter(), collections.Counter()
+    for seed, result in results(name, seeds, keep, jobs):
+        counts.update(result.counts, passed=result.has_passed and not result.counts["crashed"])
+        rules.update(result.rules)
+        if not result.has_passed:
+            by_field = {difference.field: difference for difference in reversed(result.unannounced)}
+            reasons = [result.error, *getattr(result.error, "__notes__", [])] if result.error else by_field.values()
+            command = f"run.py --servers {name} --seed {seed} --count 1 --keep FOLDER"
+            print(f"FAILED: {command}", *reasons, sep="\n  ", flush=True)
     values = max(counts["values"], 1)
     print(
         f"{name}: {counts['passed']} of {len(seeds)} configurations passed, with {counts['replies']} replies and "
         f"{counts['silences']} silences; {counts['skipped']} clients were skipped after an address had differed",
         f"of {values} values, {counts['announced'] / values:.2%} differed as the review says, and it would have "
         f"excused the loss of another {counts['unguarded'] / values:.2%}",
-        f"{counts['crashed']} configurations crashed the old server, and could not be compared",
+        f"{counts['crashed']} further configurations crashed the old server, and were not compared",
         *(f"{count} configurations: {key}" for key, count in rules.most_common()),
         sep="\n  ",
         flush=True,
     )
-    return counts["passed"] + counts["crashed"] == len(seeds) and (len(seeds) <= 2 or counts["replies"] > 0)
+    return counts["passed"] == len(seeds) and (len(seeds) <= 2 or counts["replies"] > 0)
