@@ -38,6 +38,12 @@ def is_inherited(claim: Claim) -> bool:
     if not (is_common_class or is_sibling or claim.is_its_client()):
         return False
     _, *around = claim.declaration.chain()
+    lines = [line for block in around for line in block.statements]
+    if claim.is_served_by_one():
+        return any(line.text.startswith("deny ") for line in lines)
+    # The inherited value is computed, and this client lacks a field of it.
+    if not claim.difference.old and any(" = " in line.text and claim.is_about(*line.fields) for line in lines):
+        return True
     # A lease time can be cut to a limit from another block.
     return claim.is_value_of(around) or claim.is_about(LEASE_TIME) and claim.is_about(*fields_of(around))
 
@@ -52,6 +58,8 @@ def is_of_adopted_range(claim: Claim) -> bool:
 
 
 def is_dropped_option(claim: Claim) -> bool:
+    if claim.entry.subject == "boot file and server":
+        return claim.is_about("file", "server-name", "next-server") and not any(claim.difference.new or b"")
     return claim.entry.subject == f"option {claim.difference.field}" and not claim.difference.new
 
 
@@ -118,7 +126,15 @@ def is_forced_name(claim: Claim) -> bool:
 def is_of_dropped_class(claim: Claim) -> bool:
     if not claim.is_its_client() and not claim.is_its_subscriber():
         return False
-    return claim.is_about(LEASE_TIME, *fields_of([*claim.declaration.chain(), *claim.subscriber_blocks()]))
+    return claim.is_about(*fields_of([*claim.declaration.chain(), *claim.subscriber_blocks()]))
+
+
+def is_fixed_time(claim: Claim) -> bool:
+    """True for the lease time of a client that requests one, or to which another block's limit applies."""
+    if not claim.is_about(LEASE_TIME) or not claim.is_its_client() and not claim.is_its_subscriber():
+        return False
+    is_limited = any(line.explains(claim.difference) for line in claim.lines("(min|max)-lease-time"))
+    return LEASE_TIME in claim.difference.client.options or is_limited
 
 
 # Classes or tags of subscribers have become hosts.
@@ -126,6 +142,7 @@ SUBSCRIBERS: Rules = {
     "A client uses only its first matching host": is_hidden_by_host,
     "the subscriber's value can now take precedence": is_value_of_subscriber,
     "because each such host needs a class": is_of_dropped_class,
+    "has a fixed `lease`": is_fixed_time,
     "This pool had one address for one subscriber": is_value_of_subscriber,
 }
 

@@ -73,6 +73,9 @@ def meaning(reply: Reply, client: Client, server: str) -> dict[Field | tuple[Fie
         values[code] = (0 if seconds == 0xFFFFFFFF else given if 0 < given < seconds else int(seconds * part)).to_bytes(
             4
         )
+    # Kea omits a T2 that exceeds the lease time, and can then send a T1 after the default T2.
+    if server == "kea" and TIMERS[1] not in reply and values[TIMERS[0]] >= values[TIMERS[1]]:
+        values[TIMERS[0]] = min(int.from_bytes(values[TIMERS[0]]), seconds // 2).to_bytes(4)
     for code in CAPSULES:
         if values.get(code) and is_capsule(values[code]):
             values |= {(code, inner): data for inner, data in add_options({}, values.pop(code)).items()}

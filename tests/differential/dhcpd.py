@@ -148,7 +148,8 @@ class Configuration(Statements):
     def own_settings(self, template: list[tuple[str, int | str]]) -> None:
         """Most subscribers have the same statements with other values, as if a script had written them."""
         for text, field in template:
-            self.add(text.format(word=self.word(), address=self.address(), seconds=self.pick([600, 7200])), field)
+            seconds = self.seconds() if self.has_own_times else self.pick([600, 7200])
+            self.add(text.format(word=self.word(), address=self.address(), seconds=seconds), field)
         if self.chance(1 / len(self.subscribers)):
             self.pick([self.parameter, self.computed])()
         if self.current.kind != "pool" and self.chance(0.3 / len(self.subscribers)):
@@ -162,10 +163,12 @@ class Configuration(Statements):
             ("option routers {address};", 3),
             ("default-lease-time {seconds};", 51),
         ]
+        if self.has_own_times:
+            return [lines[-1], *self.some(lines[:-1], 1)]
         return self.random.sample(lines, self.pick([1, 2])) if self.has_own_settings else []
 
     def class_per_subscriber(self) -> None:
-        template, has_limit = self.template(), not self.has_own_addresses and self.chance(0.4)
+        template, has_limit = self.template(), (not self.has_own_addresses or self.own_size > 1) and self.chance(0.4)
         guard = f"({self.class_test()}) and " if self.chance(0.2) else ""
         for subscriber in self.subscribers:
             with self.block(f'class "{subscriber.name}"', macs=self.macs_of(subscriber)):
@@ -234,12 +237,11 @@ class Configuration(Statements):
 
     def pool_per_subscriber(self) -> None:
         template = self.template() if self.chance(0.3) else []
-        # With `deny unknown-clients`, the classes cannot become hosts, and the import refuses more than 256.
-        permits = ["deny known-clients;"] + ["deny unknown-clients;"] * (len(self.subscribers) < 100)
-        permits = self.some(permits, self.pick([0, 0, 1]))
+        permits = self.pick([[], [], ["deny known-clients;"], ["deny unknown-clients;"]])
         for subscriber in self.subscribers:
             with self.block("pool", macs=self.macs_of(subscriber)):
-                for line in (f'allow members of "{subscriber.name}";', *permits, f"range {subscriber.address};"):
+                addresses = " ".join(dict.fromkeys(subscriber.own_range(self.own_size)))
+                for line in (f'allow members of "{subscriber.name}";', *permits, f"range {addresses};"):
                     self.add(line)
                 if template:
                     self.own_settings(template)

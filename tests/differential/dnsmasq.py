@@ -1,7 +1,7 @@
 """Configurations of dnsmasq."""
 
 import subscribers
-from packets import SERVER
+from packets import SERVER, Client
 from sites import CIRCUITS, DIRECT, MAKERS, USERS, VENDORS, Site
 
 FILE = "dnsmasq.conf"
@@ -15,6 +15,7 @@ class Configuration(Site):
     def __init__(self, random):
         super().__init__(random)
         self.tags, self.of_ranges = ["known", "eth0"], []
+        self.kind = self.pick(["circuitid", "circuitid", "remoteid", "mac", "userclass"])
         self.add("no-ping")
         self.add("no-hosts")
         for line in self.some(["dhcp-authoritative", "dhcp-no-override", f"domain={self.word()}.example"], 2):
@@ -49,22 +50,29 @@ class Configuration(Site):
             self.subscriber_settings()
 
     def tag_per_subscriber(self) -> None:
-        kind, has_plans = self.pick(["circuitid", "circuitid", "remoteid", "mac"]), self.chance(0.3)
+        has_plans = self.chance(0.3)
         for subscriber in self.subscribers:
-            key = subscriber.circuit() if kind == "circuitid" else subscriber.modem
-            is_text = kind == "circuitid" and not subscriber.is_binary
-            self.add(f"dhcp-{kind}=set:{subscriber.name},{key.decode() if is_text else key.hex(':')}")
+            keys = {"circuitid": subscriber.circuit(), "userclass": subscriber.user_class}
+            key = keys.get(self.kind, subscriber.modem)
+            is_text = self.kind == "userclass" or self.kind == "circuitid" and not subscriber.is_binary
+            self.add(f"dhcp-{self.kind}=set:{subscriber.name},{key.decode() if is_text else key.hex(':')}")
             if has_plans:
                 self.add(f"tag-if=set:{['basic', 'gold'][subscriber.number % 2]},tag:{subscriber.name}")
         self.tags += ["gold"] * has_plans + [self.subscribers[-1].name] * self.chance(0.2)
 
+    def client(self, mac: str, options: dict[int, bytes]) -> Client:
+        if self.kind == "userclass" and mac in self.lines_of:
+            text = self.lines_of[mac].user_class
+            options[77] = self.pick([text, bytes([len(text)]) + text])
+        return super().client(mac, options)
+
     def range_per_subscriber(self) -> None:
-        time, has_range_tags = self.time(), self.chance(0.3)
+        common_time, has_range_tags = self.time(), self.chance(0.3)
+        guard, netmask = self.pick([""] * 4 + [",tag:known", ",tag:!known"]), self.netmask(subscribers.SUBNET)
         for subscriber in self.subscribers:
-            tags = f"tag:{subscriber.name}" + f",set:at-{subscriber.name}" * has_range_tags
-            self.add(
-                f"dhcp-range={tags},{subscriber.address},{subscriber.address},{self.netmask(subscribers.SUBNET)},{time}"
-            )
+            tags = f"tag:{subscriber.name}{guard}" + f",set:at-{subscriber.name}" * has_range_tags
+            time = self.seconds() if self.has_own_times else common_time
+            self.add(f"dhcp-range={tags},{','.join(subscriber.own_range(self.own_size))},{netmask},{time}")
             if has_range_tags:
                 with self.declaration("subscriber", self.macs_of(subscriber)):
                     self.add(f"dhcp-option=tag:at-{subscriber.name},option:router,{self.address()}", 3)

@@ -59,6 +59,8 @@ class Configuration(Site):
         self.has_own_addresses = bool(self.style) and self.chance(0.7)
         self.own_codes = self.some([3, 15, 67], 2) or ([] if self.has_own_addresses else [67])
         self.key = self.subscriber_key()
+        # What a subscriber's pool requires beside its class.
+        self.own_guard = self.pick([None] * 4 + ["member('KNOWN')", "not member('KNOWN')"])
         server = {
             "interfaces-config": {"interfaces": ["eth0"]},
             "lease-database": {"type": "memfile", "persist": False},
@@ -72,6 +74,7 @@ class Configuration(Site):
         if self.style == "classes":
             position = random.randint(0, len(declared))
             declared[position:position] = map(self.subscriber_class, self.subscribers)
+            declared += map(self.guard_class, self.subscribers if self.own_guard and self.has_own_addresses else [])
         server |= {"client-classes": declared, "hooks-libraries": self.hooks()}
         if self.style in ("circuit-id", "flex-id"):
             server["host-reservation-identifiers"] = random.sample(["hw-address", "client-id", self.style], 3)
@@ -153,8 +156,16 @@ class Configuration(Site):
     def subscriber_class(self, subscriber: Subscriber) -> dict:
         test = f"{self.key.text} == {self.language.literal(self.key.of(subscriber.sample))}"
         declared = {"name": subscriber.name, "test": test} | self.own_options()
+        declared |= self.times(1) if self.has_own_times else {}
         self.personal.append((declared, self.macs_of(subscriber)))
         return declared
+
+    def guard_class(self, subscriber: Subscriber) -> dict:
+        return {"name": f"pool-{subscriber.name}", "test": f"member('{subscriber.name}') and {self.own_guard}"}
+
+    def subscriber_pool(self, subscriber: Subscriber) -> dict:
+        name = "pool-" * bool(self.own_guard) + subscriber.name
+        return {"pool": " - ".join(subscriber.own_range(self.own_size)), "client-class": name}
 
     def subscriber_host(self, subscriber: Subscriber) -> dict:
         host = {self.style: self.flex_id(subscriber) if self.style == "flex-id" else subscriber.circuit().hex(":")}
@@ -266,9 +277,7 @@ class Configuration(Site):
         if subnet == subscribers.SUBNET and self.style != "classes":
             declared["reservations"] += map(self.subscriber_host, self.subscribers)
         elif subnet == subscribers.SUBNET and self.has_own_addresses:
-            declared["pools"] += (
-                {"pool": f"{each.address}/32", "client-class": each.name} for each in self.subscribers
-            )
+            declared["pools"] += map(self.subscriber_pool, self.subscribers)
         return declared
 
     def pool(self, first, last):

@@ -79,6 +79,8 @@ class Site(Generator):
         self.taken = 200
         # True if one client's lease can cause another client to be refused.
         self.has_limits = self.has_own_addresses = False
+        # The size of each subscriber's own range, and whether each has another lease time.
+        self.own_size, self.has_own_times = self.pick([1, 1, 2]), self.chance(0.3)
 
     def add(self, text, *fields):
         """Adds a line that sets these fields of a reply."""

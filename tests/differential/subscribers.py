@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from dhcp_codec import add_options, tagged
 from packets import Client
 
-# Unlike the other subnets, it is a /22, with room for one address per subscriber.
+# Unlike the other subnets, it is a /22, with room for two addresses per subscriber.
 SUBNET = "10.8.0"
 # Importers may choose a representation by the number of subscribers.
 COUNTS = [2, 3, 6, 12, 12, 30, 70, 270, 270]
@@ -27,7 +27,15 @@ class Subscriber:
 
     @property
     def address(self) -> str:
-        return f"10.8.{1 + self.number // 250}.{1 + self.number % 250}"
+        return self.own_range(1)[0]
+
+    def own_range(self, size: int) -> tuple[str, str]:
+        high, low = divmod(2 * self.number, 250)
+        return f"10.8.{1 + high}.{1 + low}", f"10.8.{1 + high}.{low + size}"
+
+    @property
+    def user_class(self) -> bytes:
+        return f"customer{self.number:04}".encode()
 
     @property
     def modem(self) -> bytes:

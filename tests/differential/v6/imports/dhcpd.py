@@ -7,7 +7,7 @@ from ipaddress import IPv6Network
 import values
 from v6 import packets as p
 from v6.imports.clients import ENTERPRISE, LINK_LAYER_ADDRESS, USER_CLASS, VENDOR_CLASS, Client, with_length
-from v6.imports.site import ARCHITECTURES, TIERS, USERS, VENDORS, Site
+from v6.imports.site import ARCHITECTURES, TIERS, USERS, VENDORS, Pool, Site
 from values import Value
 
 FILE = "dhcpd6.conf"
@@ -147,7 +147,7 @@ class Configuration(Site):
         return f"option {name} = {value};"
 
     def subscriber_classes(self) -> None:
-        language, has_subclasses = self.language, self.chance(0.5)
+        language, has_subclasses = self.language, not self.subscriber_subnet and self.chance(0.5)
         tail = language.suffix(REMOTE_ID, 12)
         key = self.pick([REMOTE_ID, tail, language.substring(REMOTE_ID, 9, 12), language.digits(tail, 16, 32, "-")])
         if has_subclasses:
@@ -162,6 +162,15 @@ class Configuration(Site):
                 if not has_subclasses:
                     self.add(f"match if {key.text} = {constant};")
                 self.add(f'option dhcp6.bootfile-url "http://boot.example/{self.word(59)}";')
+                if self.has_own_lifetimes:
+                    self.add(f"default-lease-time {self.valid()};")
+
+    def subscriber_pools(self) -> None:
+        ia, guard = self.pick([p.IA_NA, p.IA_PD]), self.pick(["", "", " deny unknown-clients;", " deny known-clients;"])
+        for number in range(len(self.subscribers)):
+            with self.section("pool", "pool6"):
+                self.add(self.range_of(self.subscriber_pool(number, ia)))
+                self.add(f'allow members of "s{number}";{guard}')
 
     def valid(self) -> int:
         seconds = super().valid()
@@ -236,14 +245,18 @@ class Configuration(Site):
                 self.add("option dhcp6.rapid-commit;")
             for ia in [] if self.is_stateless else self.some([p.IA_NA, p.IA_PD, p.IA_PD], 3) + [p.IA_NA]:
                 self.pool(subnet, ia)
+            if subnet == self.subscriber_subnet:
+                self.subscriber_pools()
             for _ in self.times(1):
                 self.host(subnet)
             self.statements(1)
 
-    def pool(self, subnet: IPv6Network, ia: int) -> None:
-        pool = self.new_pool(subnet, ia)
+    def range_of(self, pool: Pool) -> str:
         ends = f"{pool.lease(0).network_address} {pool.lease(255).network_address}"
-        line = f"prefix6 {ends} /{pool.length};" if ia == p.IA_PD else f"range6 {self.pick([ends, pool.prefix])};"
+        return f"prefix6 {ends} /{pool.length};" if pool.length < 128 else f"range6 {self.pick([ends, pool.prefix])};"
+
+    def pool(self, subnet: IPv6Network, ia: int) -> None:
+        line = self.range_of(self.new_pool(subnet, ia))
         if self.chance(0.45):
             return self.add(line)
         with self.section("pool", "pool6"):

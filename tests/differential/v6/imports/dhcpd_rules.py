@@ -36,7 +36,9 @@ RULES: Rules = {
     "conditional settings of this host": lambda it: it.is_its_client() and it.is_value_of(it.declaration.chain()),
     "cannot be applied to an individual": lambda it: it.is_about(PREFERENCE, *TIMERS) and it.is_its_value(),
     "Only the valid lifetime can be set": lambda it: it.is_its_client() and it.is_about("preferred", *TIMERS),
-    "half the valid lifetime": lambda it: it.is_its_client() and it.is_about("preferred"),
+    "half the valid lifetime": lambda claim: (
+        claim.is_its_client() and claim.is_about("preferred") or claim.is_preferred_of_its_subscriber()
+    ),
     "5/8 of the valid lifetime": lambda it: it.is_about("preferred") and it.is_its_value(),
     "identified by Interface-Id": Claim.is_of_its_host,
 }

@@ -18,6 +18,7 @@ from v6.imports.site import (
     USERS,
     VENDORS,
     Declaration,
+    Pool,
     Site,
 )
 from v6.packets import Layer
@@ -164,7 +165,8 @@ class Configuration(Site):
             self.subscriber_values[subscriber] = self.current.values
             test = f"{key.text} == {language.literal(key.of(subscriber))}"
             option = {"code": 59, "data": f"http://boot.example/{self.word(59)}"}
-            classes.append(self.close({"name": f"s{number}", "test": test, "option-data": [option]}))
+            lifetimes = {"valid-lifetime": self.valid()} if self.has_own_lifetimes else {}
+            classes.append(self.close({"name": f"s{number}", "test": test, "option-data": [option]} | lifetimes))
         return classes
 
     def flex_option(self) -> Keys:
@@ -217,15 +219,24 @@ class Configuration(Site):
         keys |= self.guard(0.5 if "interface" in selector and SECONDARY in self.subnets else 0.15 * self.has_quirks)
         keys["pools"] = [self.pool(subnet, p.IA_NA) for _ in range(self.pick([0, 1, 1, 1, 2, 2]))]
         keys["pd-pools"] = [self.pool(subnet, p.IA_PD) for _ in self.times(2)]
+        if subnet == self.subscriber_subnet:
+            ia = self.pick([p.IA_NA, p.IA_PD])
+            keys["pools" if ia == p.IA_NA else "pd-pools"] += [
+                self.range_of(self.subscriber_pool(number, ia)) | {"client-class": f"s{number}"}
+                for number in range(len(self.subscribers))
+            ]
         return self.close(keys | {"reservations": [self.host(subnet) for _ in self.times(2)]})
+
+    def range_of(self, pool: Pool) -> Keys:
+        if pool.length == 128:
+            return {"pool": self.pick([str(pool.prefix), f"{pool.prefix[0]} - {pool.prefix[-1]}"])}
+        return {"prefix": str(pool.prefix[0]), "prefix-len": pool.prefix.prefixlen, "delegated-len": pool.length}
 
     def pool(self, subnet: IPv6Network, ia: int) -> Keys:
         self.enter("pool")
         pool = self.new_pool(subnet, ia)
-        if ia == p.IA_NA:
-            keys = {"pool": self.pick([str(pool.prefix), f"{pool.prefix[0]} - {pool.prefix[-1]}"])}
-        else:
-            keys = {"prefix": str(pool.prefix[0]), "prefix-len": pool.prefix.prefixlen, "delegated-len": pool.length}
+        keys = self.range_of(pool)
+        if ia == p.IA_PD:
             keys |= self.maybe(0.2, {"excluded-prefix": str(pool.prefix[3 << 64]), "excluded-prefix-len": 64})
         return self.close(keys | self.guard(0.35, "KNOWN", "UNKNOWN") | self.options(self.pick([0, 2])))
 

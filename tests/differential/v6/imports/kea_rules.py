@@ -4,7 +4,7 @@ from v6 import packets as p
 from v6.imports.clients import LINK_LAYER_ADDRESS
 from v6.imports.outcome import PREFIX_EXCLUDE, TIMERS
 from v6.imports.review import Claim, Rules
-from v6.imports.site import PREFERENCE, UNKNOWN_LINK
+from v6.imports.site import PREFERENCE, UNKNOWN_LINK, Declaration
 from v6.packets import Type
 
 
@@ -38,15 +38,22 @@ def depends_on_subnet(claim: Claim) -> bool:
     asks_for_both = len(claim.difference.client.ias) == 2
     is_ambiguous = claim.lacks_one_subnet() or asks_for_both or has_global_address or claim.is_about(PREFERENCE)
     is_of_subnet = claim.is_about(*TIMERS) or claim.is_value_of_kind("subnet") or claim.is_value_of_kind("pool")
+    parts = (part for part in claim.site.sections if claim.declaration in part.chain()[1:])
+    is_of_subnet = is_of_subnet or any(is_required_by(claim, part) for part in parts)
     return claim.is_on_its_link() and (
         has_host and claim.depends_on_hosts() or (has_host or is_ambiguous) and is_of_subnet
     )
 
 
-def is_of_required_class(claim: Claim) -> bool:
+def is_required_by(claim: Claim, declaration: Declaration) -> bool:
+    """True for a value of a class that this subnet or pool requires."""
     sections = claim.site.sections
-    names = sections[claim.declaration].get("require-client-classes", [])
-    return claim.is_on_its_link() and claim.is_value_of([it for it in sections if sections[it].get("name") in names])
+    names = sections[declaration].get("require-client-classes", [])
+    return bool(names) and claim.is_value_of([each for each in sections if sections[each].get("name") in names])
+
+
+def is_of_required_class(claim: Claim) -> bool:
+    return claim.is_on_its_link() and is_required_by(claim, claim.declaration)
 
 
 def is_unrequested(claim: Claim) -> bool:

@@ -76,6 +76,10 @@ class Claim:
     def is_value_of_subscriber(self) -> bool:
         return self.is_among(self.site.subscriber_values.get(self.difference.client, []))
 
+    def is_preferred_of_its_subscriber(self) -> bool:
+        is_own = self.site.subscriber_values.get(self.difference.client) is self.declaration.values
+        return is_own and self.is_about("preferred")
+
     def is_of_its_host(self) -> bool:
         return self.is_its_client() and self.depends_on_hosts()
 
@@ -100,6 +104,7 @@ COMMON: Rules = {
     "hosts with a [[key]] take precedence over them": lambda claim: (
         claim.difference.client in claim.site.subscribers and claim.depends_on_hosts()
     ),
+    "preferred lifetime is now half": Claim.is_preferred_of_its_subscriber,
     "This host could not be imported": Claim.is_of_its_host,
     "counts as `known` only": lambda claim: claim.is_its_client() and claim.depends_on_being_known(),
     "matches several hosts": lambda claim: claim.has_several_keys() and claim.depends_on_hosts(),

@@ -4,6 +4,7 @@ Every value occurs once in a configuration, so a reply shows which declaration i
 depend on the seed, so one Leasehold server can load many configurations without meeting earlier leases.
 """
 
+import itertools
 from dataclasses import dataclass, field
 from ipaddress import IPv6Network
 from random import Random
@@ -84,8 +85,12 @@ class Site(Generator):
         self.subscribers: list[Client] = []
         self.subscriber_values: dict[Client, list[tuple[Field, Value]]] = {}
         if self.chance(0.3):
-            absent = [Client(0, b"\2\1" + number.to_bytes(4), b"") for number in range(self.pick([0] * 6 + [20, 260]))]
+            absent = [Client(0, b"\2\1" + number.to_bytes(4), b"") for number in range(self.pick([0] * 5 + [20, 260, 260]))]
             self.subscribers = absent + self.random.sample(self.clients, 8)
+        # The subnet in which each subscriber has pools, and whether each has its own lifetime.
+        self.subscriber_subnet = self.subnets[-1] if self.subscribers and self.chance(0.5) else None
+        self.has_own_lifetimes = self.quirk(0.5)
+        self.pool_numbers = itertools.count(1)
         # The subnet from which each client sends.
         self.origins: dict[Client, IPv6Network] = {}
 
@@ -145,12 +150,20 @@ class Site(Generator):
         return IPv6Network((int(subnet.network_address) + (self.block << 16) + offset, length))
 
     def new_pool(self, subnet: IPv6Network, ia: int) -> Pool:
-        number = len(self.pools) + 1
+        number = next(self.pool_numbers)
         if ia == p.IA_NA:
             prefix = self.addresses(subnet, number << POOL_BITS, 128 - POOL_BITS)
         else:
             prefix = self.network(number << 8, self.pick([48, 56, 60]) - POOL_BITS)
         self.pools.append(Pool(prefix, subnet))
+        return self.pools[-1]
+
+    def subscriber_pool(self, number: int, ia: int) -> Pool:
+        if ia == p.IA_NA:
+            prefix = self.addresses(self.subscriber_subnet, (1 << 32) + (number << POOL_BITS), 128 - POOL_BITS)
+        else:
+            prefix = self.network(0x8000 + number, 56 - POOL_BITS)
+        self.pools.append(Pool(prefix, self.subscriber_subnet))
         return self.pools[-1]
 
     def reserve(self, subnet: IPv6Network | None, ia: int, in_pool: bool = False) -> IPv6Network:
@@ -196,6 +209,7 @@ class Site(Generator):
     def place_clients(self) -> None:
         for client in self.clients:
             homes = [home for home in self.homes.get(client, []) if home]
+            homes += [self.subscriber_subnet] if self.subscriber_subnet and client in self.subscribers else []
             subnet = self.origins[client] = self.pick(homes if homes and self.chance(0.7) else self.subnets)
             if subnet not in (DIRECT, SECONDARY) or self.chance(0.2):
                 client.layers = [self.relay(client, subnet)] + [Layer(UNKNOWN_LINK)] * self.chance(0.1)
