@@ -183,3 +183,32 @@ fn every_session_is_started_and_stopped_although_the_leader_dies() -> Result<()>
     cluster.members[other].succeed(&["lease", "release", &address, "--yes"])?;
     wait_for_sessions(&mock, 0, 4)
 }
+
+#[test]
+fn restored_cluster_reports_the_gap_and_stops_the_sessions_of_the_backup() -> Result<()> {
+    let (mock, port) = Mock::start()?;
+    let old = Cluster::start6(1, false, &network(port, false))?;
+    let address = Client::new(1).obtain(&old.relay(1, 0)?)?.yiaddr.to_string();
+    // The lease is older than the accounting of its subnet, so the scan starts its session.
+    old.apply(&network(port, true))?;
+    wait_for_sessions(&mock, 1, 0)?;
+    assert!(!old.members[0].log().contains("radius_accounting_lost"));
+
+    let mut new = Cluster::unformed(2, false)?;
+    let file = new.folder().join("backup").display().to_string();
+    old.members[0].succeed(&["cluster", "backup", &file, "--no-password"])?;
+    drop(old);
+    let server = &mut new.members[1];
+    server.serve_ipv6()?;
+    let config = server.config_path().display().to_string();
+    server.succeed(&["cluster", "restore", &file, "--config", &config, "--yes"])?;
+    server.start()?;
+    wait::success(|| server.succeed(&["lease", "release", &address, "--yes"]).map(drop))?;
+    // This backup lacks the key to the secret, so the Stop waits until the secret is applied again.
+    new.apply(&network(port, true))?;
+    wait_for_sessions(&mock, 0, 1)?;
+    let server = &new.members[1];
+    assert!(server.log().contains("radius_accounting_lost"));
+    assert_eq!(server.metric("leasehold_radius_accounting_gaps_total", &[])?, Some(1.0));
+    Ok(())
+}
