@@ -18,11 +18,12 @@ if [ ! -e "$tools/complete" ]; then
   "$tools/bin/pip" install --quiet --no-compile "${PACKAGES[@]}"
   "$tools/bin/pip" install --quiet --no-compile --no-deps "$NETBOX_KEA"
   # Its module has the same name as that of netbox-kea.
-  "$tools/bin/pip" install --quiet --no-compile --upgrade --target "$tools/netbox-kea-ng" "$NETBOX_KEA_NG"
+  "$tools/bin/pip" install --quiet --no-compile --no-warn-conflicts --upgrade --target "$tools/netbox-kea-ng" "$NETBOX_KEA_NG"
   touch "$tools/complete"
 fi
 
 # All servers end with the PID namespace, and their files with its /run.
+# shellcheck disable=SC2016 # The inner shell expands the variables.
 no_proxy='*' exec unshare --net --pid --mount-proc --kill-child bash -ec '
   mount -t tmpfs none /run
   mkdir -p /run/lock/kea
