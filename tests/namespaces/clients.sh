@@ -112,7 +112,7 @@ start_client() {
   # exec: the process id must be the client's own.
   case $2 in
     udhcpc) exec env CLIENT_EVENTS="$events" "${run[@]}" \
-      udhcpc -f -R -i eth0 -t 10 -T 1 -s "$WORK/script" >"$WORK/$1.out" 2>&1 & ;;
+      udhcpc -f -R -i eth0 -t "${UDHCPC_TRIES:-10}" -T "${UDHCPC_SECONDS:-1}" -s "$WORK/script" >"$WORK/$1.out" 2>&1 & ;;
     dhclient) exec "${run[@]}" dhclient -4 -d -v -lf "$lasting/leases" -pf "$WORK/$1.pid" \
       -cf /dev/null -sf "$WORK/script" -e CLIENT_EVENTS="$events" eth0 >"$WORK/$1.out" 2>&1 & ;;
     # Its control socket and lease folder are one for the machine: a mount namespace gives it others.

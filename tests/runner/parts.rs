@@ -409,6 +409,13 @@ pub(crate) const PARTS: &[Part] = &[
         ..LONG_AS_ROOT
     },
     Part {
+        name: "late-answers",
+        about: "which late answers real DHCP clients accept",
+        steps: &[Script("late-answers", "tests/namespaces/late_answers.sh")],
+        profile: "dev",
+        ..LONG_AS_ROOT
+    },
+    Part {
         name: "relay-scale",
         about: "4,000 interfaces and 10,000 link flaps (RELAY_INTERFACES, RELAY_FLAPS)",
         steps: &[Script("relay-scale", "tests/namespaces/relay_scale.sh")],
