@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use tests::lab::{address, address6};
 use tests::load::parse_duration;
-use tests::load::storm::{BulkQueries, Region, Served, Storm, boot, query_in_bulk};
+use tests::load::storm::{BulkQueries, Program, Region, Served, Storm, boot, query_in_bulk};
 use tests::process::peak_resident_octets;
 
 use crate::case::{Case, Lab, RunningCase};
@@ -33,6 +33,10 @@ pub(crate) struct Settings {
     /// Part `worst-day`: all subscribers start within this time
     #[arg(long, default_value = "60s", value_parser = parse_duration)]
     boot_window: Duration,
+
+    /// Part `worst-day`: the DHCPv4 clients, which the subscribers run in equal shares
+    #[arg(long, value_delimiter = ',', default_value = "dhcpcd,networkd,dhclient,udhcpc")]
+    boot_clients: Vec<Program>,
 
     /// Part `worst-day`: subscribers without their leases after this time are unserved
     #[arg(long, default_value = "15m", value_parser = parse_duration)]
@@ -87,6 +91,7 @@ pub(crate) fn measure(lab: &Lab, case: &Case, region: Region, settings: &Setting
     network::route(lab)?;
     let storm = Storm {
         region,
+        programs: settings.boot_clients.clone(),
         servers: [1, 2].map(|id| SocketAddrV4::new(address(id), 67)).into(),
         servers6: [1, 2].map(|id| SocketAddrV6::new(address6(id), 547, 0, 0)).into(),
         window: settings.boot_window,

@@ -24,6 +24,8 @@ pub(crate) fn table(out: &mut String, details: &mut String, days: &[Day]) {
     row("Peak memory of the largest server", &|day| format!("{} MiB", day.memory >> 20));
     row("Relative to a tenth of the subscribers", &|day| memory_ratio(day, days));
     row("Peak rate, exchanges per second", &|day| thousands(day.served.timeline.peak_rate()));
+    row("All exchanges at the peak rate", &|day| time_text(day.served.time_at_peak_rate()));
+    row("Time until 99% are served, relative to that", &time_ratio);
     row("Rate during the backlog, of the peak", &|day| of_peak(day, day.served.timeline.backlog()));
     row("The same while clients offer the peak load", &|day| {
         of_peak(day, day.served.timeline.saturated_backlog())
@@ -58,6 +60,13 @@ fn memory_ratio(day: &Day, days: &[Day]) -> String {
         other.case.name == day.case.name && other.region.subscribers < day.region.subscribers
     });
     small.map_or("-".to_owned(), |small| format!("{:.1}", day.memory as f64 / small.memory as f64))
+}
+
+fn time_ratio(day: &Day) -> String {
+    match (day.served.time_until(99), day.served.time_at_peak_rate()) {
+        (Some(time), Some(ideal)) => format!("{:.2}", time.div_duration_f64(ideal)),
+        _ => "-".to_owned(),
+    }
 }
 
 fn of_peak(day: &Day, (seconds, rate): (u32, f64)) -> String {

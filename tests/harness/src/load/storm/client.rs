@@ -1,14 +1,12 @@
 //! The states and timers of one DHCPv4 or DHCPv6 client, without I/O.
 
-use crate::load::options::rfc_2131_timeout_ns;
+use super::Program;
 
 /// SOL_TIMEOUT and REQ_TIMEOUT (RFC 8415 §7.6).
 const INITIAL_RT_MS: u32 = 1_000;
 const SOL_MAX_RT_MS: u32 = 3_600_000;
 const REQ_MAX_RT_MS: u32 = 30_000;
 const REQ_MAX_RC: u32 = 10;
-/// These many DHCPREQUESTs take the 60 s of RFC 2131 §3.1.
-const REQUESTS: u32 = 4;
 /// The pause after a refused request.
 const RESTART_MS: u32 = 1_000;
 
@@ -20,6 +18,7 @@ pub(super) enum Family {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum State {
+    /// It ignores all answers until its timer fires.
     #[default]
     Init,
     Selecting,
@@ -38,14 +37,16 @@ pub(super) struct Client {
     pub(super) elapsed_ms: u32,
     /// True once a message was unanswered or refused.
     pub(super) is_delayed: bool,
+    program: Program,
+    /// When the first message of the current state was sent.
     began_ms: u32,
     timeout_ms: u32,
     transmissions: u32,
 }
 
 impl Client {
-    pub(super) fn starting_at(due_ms: u32) -> Self {
-        Client { due_ms, ..Client::default() }
+    pub(super) fn starting_at(due_ms: u32, program: Program) -> Self {
+        Client { due_ms, program, ..Client::default() }
     }
 
     /// Returns true if the client sends the message of its new state. `draw` is a random number.
@@ -53,23 +54,28 @@ impl Client {
         if now_ms < self.due_ms {
             return false;
         }
-        let requests = if family == Family::V4 { REQUESTS } else { REQ_MAX_RC };
         match self.state {
             State::Bound => return false,
-            State::Init => self.enter(State::Selecting),
-            State::Offered => self.enter(State::Requesting),
-            State::Requesting if self.transmissions == requests => self.enter(State::Selecting),
-            State::Selecting | State::Requesting => self.is_delayed = true,
+            State::Init => self.enter(State::Selecting, now_ms),
+            State::Offered => self.enter(State::Requesting, now_ms),
+            State::Selecting | State::Requesting => {
+                self.is_delayed = true;
+                if let Some(pause_ms) = self.pause_ms(family, now_ms) {
+                    (self.state, self.due_ms) = (State::Init, now_ms + pause_ms);
+                    return self.wake(family, now_ms, draw);
+                }
+            }
         }
+        let is_request = self.state == State::Requesting;
         // A DHCPREQUEST repeats `xid` and `secs` of the DHCPDISCOVER (RFC 2131 §3.1, §4.4.1).
-        if (family, self.state) != (Family::V4, State::Requesting) {
+        if family == Family::V6 || !is_request {
             if self.transmissions == 0 {
-                (self.xid, self.began_ms) = ((draw >> 40) as u32, now_ms);
+                self.xid = (draw >> 40) as u32;
             }
             self.elapsed_ms = now_ms - self.began_ms;
         }
         self.timeout_ms = match family {
-            Family::V4 => (rfc_2131_timeout_ns(self.transmissions, draw) / 1_000_000) as u32,
+            Family::V4 => self.program.timeout_ms(is_request, self.transmissions, draw),
             Family::V6 => self.rfc_8415_timeout_ms(draw as u32),
         };
         self.transmissions += 1;
@@ -87,11 +93,21 @@ impl Client {
     }
 
     pub(super) fn refused(&mut self, now_ms: u32) {
-        *self = Client { is_delayed: true, ..Client::starting_at(now_ms + RESTART_MS) };
+        *self =
+            Client { is_delayed: true, ..Client::starting_at(now_ms + RESTART_MS, self.program) };
     }
 
-    fn enter(&mut self, state: State) {
-        (self.state, self.transmissions) = (state, 0);
+    fn enter(&mut self, state: State, now_ms: u32) {
+        (self.state, self.transmissions, self.began_ms) = (state, 0, now_ms);
+    }
+
+    /// See [`Program::pause_ms`].
+    fn pause_ms(&self, family: Family, now_ms: u32) -> Option<u32> {
+        let (is_request, sent) = (self.state == State::Requesting, self.transmissions);
+        match family {
+            Family::V4 => self.program.pause_ms(is_request, sent, now_ms - self.began_ms),
+            Family::V6 => (is_request && sent == REQ_MAX_RC).then_some(0),
+        }
     }
 
     /// RFC 8415 §15. The first timeout of a Solicit is strictly above SOL_TIMEOUT (§18.2.1).
@@ -133,6 +149,24 @@ mod tests {
             for (ms, seconds) in timeouts.iter().zip([4, 8, 16, 32, 64, 64]) {
                 assert!(ms.abs_diff(seconds * 1000) <= 1000, "{timeouts:?}");
             }
+        }
+    }
+
+    #[test]
+    fn udhcpc_and_dhclient_pause_and_then_change_their_transaction_id() {
+        let cases = [(Program::Udhcpc, 9..=9, 20_000), (Program::Dhclient, 60..=81, 300_000)];
+        for (program, seconds, pause_ms) in cases {
+            let (mut client, mut random) = (Client::starting_at(0, program), Random::new(1));
+            assert!(client.wake(Family::V4, 0, random.draw()));
+            let (xid, mut now_ms) = (client.xid, client.due_ms);
+            while client.wake(Family::V4, now_ms, random.draw()) {
+                assert_eq!(client.xid, xid);
+                now_ms = client.due_ms;
+            }
+            assert!(seconds.contains(&(now_ms / 1000)), "{program:?}: {now_ms} ms");
+            assert_eq!((client.state, client.due_ms), (State::Init, now_ms + pause_ms));
+            assert!(client.wake(Family::V4, client.due_ms, random.draw()));
+            assert_ne!(client.xid, xid);
         }
     }
 

@@ -10,7 +10,7 @@ use anyhow::{Result, ensure};
 use super::population::Population;
 use super::wheel::TICK_MS;
 use super::wire::{Wire, Wire4, Wire6};
-use super::{Storm, Timeline};
+use super::{Program, Storm, Timeline};
 use crate::load::run_counters::cpu_seconds;
 use crate::load::socket::{BATCH, BatchSocket};
 use crate::random::Random;
@@ -39,6 +39,12 @@ impl Served {
         let count = ((self.times_ms.len() + self.unserved) * percent).div_ceil(100);
         self.times_ms.get(count.checked_sub(1)?).map(|ms| Duration::from_millis((*ms).into()))
     }
+
+    /// Returns the time that both exchanges of every subscriber would take at the peak rate.
+    pub fn time_at_peak_rate(&self) -> Option<Duration> {
+        let exchanges = 2 * (self.times_ms.len() + self.unserved);
+        Duration::try_from_secs_f64(exchanges as f64 / self.timeline.peak_rate()).ok()
+    }
 }
 
 /// Runs the subscribers from `start` until all are served or the storm's limit is reached. The
@@ -47,14 +53,14 @@ impl Served {
 /// # Errors
 /// The relay agents' ports cannot be bound, or the kernel refuses to send.
 pub fn boot(storm: &Storm, start: Instant) -> Result<Served> {
-    let Storm { region, servers, servers6, window, limit } = storm;
+    let Storm { region, programs, servers, servers6, window, limit } = storm;
     let (mut random, end_ms) = (Random::new(SEED), u32::try_from(limit.as_millis())?);
     let starts_ms: Vec<u32> =
         (0..region.subscribers).map(|_| random.below(window.as_millis() as usize) as u32).collect();
     let local = SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, 67);
-    let mut v4 = Stack::new(Wire4::new(*region), local, servers, &starts_ms, end_ms)?;
+    let mut v4 = Stack::new(Wire4::new(*region), local, servers, programs, &starts_ms, end_ms)?;
     let local = SocketAddrV6::new(Ipv6Addr::UNSPECIFIED, 547, 0, 0);
-    let mut v6 = Stack::new(Wire6::new(*region), local, servers6, &starts_ms, end_ms)?;
+    let mut v6 = Stack::new(Wire6::new(*region), local, servers6, programs, &starts_ms, end_ms)?;
 
     let (mut timeline, mut longest_lag) = (Timeline::default(), Duration::ZERO);
     let cpu_before = cpu_seconds()?;
@@ -101,12 +107,18 @@ impl<'a, W: Wire> Stack<'a, W> {
         wire: W,
         local: W::Address,
         servers: &'a [W::Address],
+        programs: &[Program],
         starts_ms: &[u32],
         end_ms: u32,
     ) -> Result<Self> {
         let mut socket = BatchSocket::bind(local)?;
         socket.joins = true;
-        Ok(Stack { wire, socket, servers, clients: Population::new(W::FAMILY, starts_ms, end_ms) })
+        Ok(Stack {
+            wire,
+            socket,
+            servers,
+            clients: Population::new(W::FAMILY, programs, starts_ms, end_ms),
+        })
     }
 
     fn tick(&mut self, now_ms: u32) -> Result<()> {

@@ -5,6 +5,7 @@ mod bulk;
 mod client;
 mod engine;
 mod population;
+mod program;
 mod region;
 mod timeline;
 mod wheel;
@@ -15,6 +16,7 @@ use std::time::Duration;
 
 pub use bulk::{BulkQueries, query_in_bulk};
 pub use engine::{Served, boot};
+pub use program::Program;
 pub use region::{Region, RelayAgent};
 pub use timeline::Timeline;
 
@@ -22,6 +24,8 @@ pub use timeline::Timeline;
 pub struct Storm {
     /// The subscribers and their relay agents.
     pub region: Region,
+    /// The DHCPv4 clients, which the subscribers run in equal shares.
+    pub programs: Vec<Program>,
     /// The DHCPv4 servers. Each gets every message.
     pub servers: Vec<SocketAddrV4>,
     /// The same for DHCPv6.

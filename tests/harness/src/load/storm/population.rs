@@ -1,5 +1,6 @@
 //! All clients of one family, with their timers and every lease that they were granted. No I/O.
 
+use super::Program;
 use super::client::{Client, Family, State};
 use super::timeline::Second;
 use super::wheel::Wheel;
@@ -20,12 +21,18 @@ pub(super) struct Population {
 }
 
 impl Population {
-    pub(super) fn new(family: Family, starts_ms: &[u32], end_ms: u32) -> Self {
+    pub(super) fn new(
+        family: Family,
+        programs: &[Program],
+        starts_ms: &[u32],
+        end_ms: u32,
+    ) -> Self {
         let mut wheel = Wheel::until(end_ms);
         let clients = (0..).zip(starts_ms).map(|(client, start_ms)| {
             wheel.set(client, *start_ms);
             let holder = Holder { client, ..Holder::default() };
-            (Client::starting_at(*start_ms), Binding { holder, server: 0 })
+            let program = programs[client as usize % programs.len()];
+            (Client::starting_at(*start_ms, program), Binding { holder, server: 0 })
         });
         Population {
             family,
@@ -50,14 +57,14 @@ impl Population {
     /// Handles a timer. Returns the client and its offer if it sends a message.
     pub(super) fn wake(&mut self, number: u32, now_ms: u32) -> Option<(&Client, &Binding)> {
         let (client, offer) = &mut self.clients[number as usize];
-        let was_delayed = client.is_delayed;
-        if !client.wake(self.family, now_ms, self.random.draw()) {
-            return None;
-        }
-        self.counts.sent += 1;
+        let (was_delayed, was_due_ms) = (client.is_delayed, client.due_ms);
+        let sends = client.wake(self.family, now_ms, self.random.draw());
+        self.counts.sent += u32::from(sends);
         self.counts.delayed += u32::from(client.is_delayed && !was_delayed);
-        self.wheel.set(number, client.due_ms);
-        Some((client, offer))
+        if client.due_ms != was_due_ms {
+            self.wheel.set(number, client.due_ms);
+        }
+        sends.then_some((client, offer))
     }
 
     pub(super) fn receive(&mut self, Response { xid, verdict, binding }: Response, now_ms: u32) {
@@ -108,6 +115,7 @@ impl Population {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::load::storm::wheel::TICK_MS;
     use crate::packet6::Lease6;
 
     const OFFERED: Verdict = Verdict::Offered { immediate: true };
@@ -129,7 +137,7 @@ mod tests {
             (address, 0, Verdict::Granted, address, 0),
             (address, 1, OFFERED, address, 0),
         ] {
-            let mut population = Population::new(Family::V6, &[0, 0], 0);
+            let mut population = Population::new(Family::V6, &[Program::Dhcpcd], &[0, 0], 0);
             population.receive(response(0, 7, Verdict::Granted, first), 0);
             population.receive(response(client, 7, verdict, second), 0);
             assert_eq!((population.duplicates(), population.unbound), (duplicates, 2));
@@ -137,8 +145,27 @@ mod tests {
     }
 
     #[test]
+    fn a_pausing_client_ignores_a_late_offer_and_wakes_up_again() {
+        let mut population = Population::new(Family::V4, &[Program::Udhcpc], &[0], 30_000);
+        let (mut sent_ms, mut xid) = (Vec::new(), 0);
+        for now_ms in (0..30_000).step_by(TICK_MS as usize) {
+            if now_ms == 20_000 {
+                population.receive(response(0, xid, OFFERED, ("::1", 128)), now_ms);
+            }
+            for number in population.due(now_ms) {
+                if let Some((client, _)) = population.wake(number, now_ms) {
+                    xid = client.xid;
+                    sent_ms.push(now_ms);
+                }
+            }
+        }
+        assert_eq!(sent_ms, [0, 3_000, 6_000, 29_000]);
+    }
+
+    #[test]
     fn a_refused_client_is_delayed_until_it_is_bound() {
-        let (mut population, lease) = (Population::new(Family::V4, &[0], 0), ("::1", 128));
+        let (mut population, lease) =
+            (Population::new(Family::V4, &[Program::Dhcpcd], &[0], 0), ("::1", 128));
         let seconds = [(0, Verdict::Refused), (1000, Verdict::Granted)].map(|(now_ms, verdict)| {
             let xid = population.wake(0, now_ms).unwrap().0.xid;
             population.receive(response(0, xid, OFFERED, lease), now_ms);
