@@ -34,6 +34,7 @@ mod key_limits;
 mod kill_loop;
 mod knot;
 mod late_address;
+mod late_answers;
 mod lease_file;
 mod lease_file6;
 mod lease_scripts;

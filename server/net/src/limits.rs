@@ -65,6 +65,10 @@ pub const PROMISES_BACKLOG: usize = 16_384;
 /// While messages wait longer than this in a socket, DHCPDISCOVERs and Solicits are deferred.
 pub const SOCKET_DELAY_TARGET: Duration = Duration::from_millis(40);
 
+/// While messages wait longer than this in a socket, no deferred one is served.
+/// DHCPv6 clients retransmit after 1 s.
+pub const SOCKET_DELAY_CRITICAL: Duration = Duration::from_millis(500);
+
 /// While promises queue for longer than this, DHCPDISCOVERs and Solicits are deferred.
 pub const COMMIT_DELAY_TARGET: Duration = Duration::from_millis(50);
 
@@ -77,41 +81,49 @@ pub const BASE_LATENCY_PERIOD: Duration = Duration::from_millis(400);
 /// Under load, the estimate of that latency rises only if a sample exceeds it by more than this.
 pub const BASE_LATENCY_STEP: Duration = Duration::from_millis(100);
 
-/// Octets of deferred messages per receiving thread, at most: about 35,000 DHCPDISCOVERs.
-pub const DEFERRED_LEN_MAX: usize = 12 << 20;
+/// Octets of deferred messages of all receiving threads together, at most.
+pub const DEFERRED_LEN_MAX: usize = 256 << 20;
+
+/// Octets of deferred messages that a thread may keep even if others have used up that limit.
+pub const DEFERRED_LEN_GUARANTEED: usize = 12 << 20;
+
+/// The queues of one thread among which deferred messages are spread by their source and line.
+pub const DEFERRED_QUEUES: usize = 4096;
+
+/// The lines behind one source address share two ranges of so many of these queues.
+pub const DEFERRED_QUEUES_PER_SOURCE: usize = 64;
+
+/// Octets in one of these queues, at most. The clients of one line share two queues.
+pub const DEFERRED_QUEUE_LEN_MAX: usize = 6 << 20;
+
+/// A deferred DHCPDISCOVER is dropped at this age. A client that still waits has retransmitted it
+/// by then (RFC 2131 section 4.1).
+pub const DISCOVER_AGE_MAX: Duration = Duration::from_secs(65);
+
+/// A deferred Solicit is dropped at this age. Its client doubles its timeout up to an hour, so it
+/// retransmits sooner unless it has already waited for about as long.
+pub const SOLICIT_AGE_MAX: Duration = Duration::from_secs(600);
 
 /// A thread with deferred messages pauses for this time when it has less than a batch of work.
 pub const DEFERRED_CHECK_EVERY: Duration = Duration::from_millis(4);
 
 /// Deferred messages are served at a rate that would fill the commit window in this time.
-pub const CATCH_UP_PERIOD: Duration = Duration::from_millis(10);
+/// That is about 2.5 times the rate of commits, because not every offer leads to a request.
+pub const CATCH_UP_PERIOD: Duration = Duration::from_millis(20);
 
 /// Deferred messages that a thread serves in that time even if the commit window is full.
-pub const CATCH_UP_SEARCHES_MIN: usize = 2;
+pub const CATCH_UP_SEARCHES_MIN: usize = 4;
 
 /// During congestion, one DHCPDISCOVER or Solicit is served for this number of other messages.
 pub const MESSAGES_PER_SEARCH: usize = 2;
 
-/// In a backlog, a message that has waited for longer is dropped. Clients repeat theirs after 3 to
-/// 5 s (RFC 2131 section 4.1).
+/// Clients repeat a message after 3 to 5 s (RFC 2131 section 4.1). A request that has waited in a
+/// socket for longer is dropped, and an older DHCPDISCOVER or Solicit gets no rapid commit.
 pub const MESSAGE_AGE_MAX: Duration = Duration::from_secs(3);
-
-/// If the queue of deferred messages still grows after this time, the overload is sustained.
-pub const BURST_DURATION: Duration = Duration::from_secs(2);
-
-/// In a burst, a deferred message of this age is served despite congestion, before its client
-/// retransmits it.
-pub const BURST_WAIT_MAX: Duration = Duration::from_millis(2_500);
-
-/// In a sustained overload, a deferred message of this age is dropped.
-pub const OVERLOAD_WAIT_MAX: Duration = Duration::from_millis(80);
 
 /// Dropped DHCPDISCOVERs or Solicits that a thread records for `leasehold why`. The rest are only
 /// counted, because recording them takes CPU time from the clients that can be served.
 pub const RECORDED_DROPS_PER_SECOND: usize = 1_000;
-
-/// A sustained overload ends after this time without a drop.
-pub const OVERLOAD_ENDS_AFTER: Duration = Duration::from_secs(1);
 
 /// The replies after which the send buffer of a socket is checked. If it is more than half full,
 /// replies that would wait for ARP are dropped.

@@ -23,6 +23,14 @@ pub fn describe() {
         Unit::Seconds,
         "Time from receiving a request to sending its reply"
     );
+    describe_gauge!(
+        "leasehold_dhcp_deferred_messages",
+        "DHCPDISCOVERs that are waiting because the server is overloaded, at most one per client"
+    );
+    describe_counter!(
+        "leasehold_dhcp_late_messages_total",
+        "Deferred DHCPDISCOVERs that were processed more than 3 s after they arrived"
+    );
     describe_counter!("leasehold_leasequery_total", "Leasequeries answered");
     describe_gauge!("leasehold_leasequery_connections", "Open TCP leasequery connections");
     describe_counter!(
@@ -70,6 +78,14 @@ pub(crate) fn count_transfer() {
 pub fn describe6() {
     describe_counter!("leasehold_dhcp6_messages_total", "DHCPv6 messages received and sent");
     describe_counter!("leasehold_dhcp6_drops_total", "DHCPv6 messages not answered, by reason");
+    describe_gauge!(
+        "leasehold_dhcp6_deferred_messages",
+        "Solicits that are waiting because the server is overloaded, at most one per client"
+    );
+    describe_counter!(
+        "leasehold_dhcp6_late_messages_total",
+        "Deferred Solicits that were processed more than 3 s after they arrived"
+    );
     describe_counter!("leasehold_dhcp6_grants_total", "DHCPv6 replies that grant or renew a lease");
     describe_counter!(
         "leasehold_dhcp6_refusals_total",
@@ -116,6 +132,8 @@ pub(crate) struct FamilyMetrics {
     default_limits: fn(&'static str) -> Counter,
     reply_seconds: fn(&'static str) -> Histogram,
     interface_serving: fn(String) -> Gauge,
+    deferred: fn() -> Gauge,
+    overdue: fn() -> Counter,
 }
 
 impl FamilyMetrics {
@@ -125,6 +143,8 @@ impl FamilyMetrics {
         default_limits: |key| counter!("leasehold_dhcp_default_limit_refusals_total", "key" => key),
         reply_seconds: |kind| histogram!("leasehold_dhcp_reply_seconds", "type" => kind),
         interface_serving: |name| gauge!("leasehold_dhcp_interface_serving", "interface" => name),
+        deferred: || gauge!("leasehold_dhcp_deferred_messages"),
+        overdue: || counter!("leasehold_dhcp_late_messages_total"),
     };
 
     pub(crate) const DHCP6: FamilyMetrics = FamilyMetrics {
@@ -133,12 +153,16 @@ impl FamilyMetrics {
         default_limits: |key| counter!("leasehold_dhcp6_default_limit_refusals_total", "key" => key),
         reply_seconds: |kind| histogram!("leasehold_dhcp6_reply_seconds", "type" => kind),
         interface_serving: |name| gauge!("leasehold_dhcp6_interface_serving", "interface" => name),
+        deferred: || gauge!("leasehold_dhcp6_deferred_messages"),
+        overdue: || counter!("leasehold_dhcp6_late_messages_total"),
     };
 
     /// Prometheus does not see the first increment of a counter that it has not read before.
     fn show_zeros(&self, reasons: impl Iterator<Item = &'static str>, limits: &[DefaultLimit]) {
         reasons.for_each(|reason| (self.drops)(reason).absolute(0));
         limits.iter().for_each(|limit| self.refusals_by(limit).absolute(0));
+        (self.overdue)().absolute(0);
+        (self.deferred)().increment(0.0);
     }
 
     fn refusals_by(&self, limit: &DefaultLimit) -> Counter {
@@ -156,12 +180,18 @@ pub(crate) fn show_interface<F: Family>(name: &str, is_served: bool) {
     (F::METRICS.interface_serving)(name.to_owned()).set(f64::from(u8::from(is_served)));
 }
 
+/// Changes the number of deferred searches.
+pub(crate) fn show_deferred<F: Family>(change: f64) {
+    (F::METRICS.deferred)().increment(change);
+}
+
 /// The counts of one thread since it last added them to the metrics.
 pub(crate) struct ThreadCounters<F: Family> {
     received: CountsByLabel<F::MessageType>,
     sent: CountsByLabel<F::MessageType>,
     drops: CountsByLabel<DropReason>,
     grants: CountsByLabel<()>,
+    overdue: CountsByLabel<()>,
     refusals: CountsByLabel<&'static str>,
     default_limits: CountsByLabel<DefaultLimit>,
     queries: CountsByLabel<(&'static str, &'static str, &'static str)>,
@@ -182,6 +212,7 @@ impl<F: Family> Default for ThreadCounters<F> {
             sent,
             drops,
             grants: CountsByLabel::default(),
+            overdue: CountsByLabel::default(),
             refusals,
             default_limits,
             queries,
@@ -222,9 +253,15 @@ impl<F: Family> ThreadCounters<F> {
     }
 
     /// Counts DHCPDISCOVERs or Solicits that were dropped without being decoded.
-    pub(crate) fn discarded_searches(&mut self, count: u64) {
-        self.received.add(F::search_type(), count);
-        self.drops.add(DropReason::Backlog, count);
+    pub(crate) fn discarded_searches(&mut self, shed: u64, superseded: u64) {
+        self.received.add(F::search_type(), shed + superseded);
+        self.drops.add(DropReason::Backlog, shed);
+        self.drops.add(DropReason::Superseded, superseded);
+    }
+
+    /// Counts deferred searches that are decided late.
+    pub(crate) fn overdue(&mut self, count: usize) {
+        self.overdue.add((), count as u64);
     }
 
     pub(crate) fn not_sent(&mut self, reply: RefusedReply) {
@@ -269,6 +306,7 @@ impl<F: Family> ThreadCounters<F> {
         self.sent.flush(|message_type| messages(message_type, "sent"));
         self.drops.flush(|reason| (F::METRICS.drops)(reason.as_str()));
         self.grants.flush(|()| counter!("leasehold_dhcp6_grants_total"));
+        self.overdue.flush(|()| (F::METRICS.overdue)());
         self.refusals.flush(|reason| refusals6(reason));
         self.default_limits.flush(|limit| F::METRICS.refusals_by(limit));
         self.queries.flush(|(dialect, query, result)| {
@@ -392,8 +430,8 @@ mod tests {
         };
         assert_eq!(drops("no_address"), Some(1));
         assert_eq!(drops("client_rate"), Some(0));
-        let transfers = 1;
-        let series = drop_labels().count() + DefaultLimit::ALL.len() + transfers;
+        let (transfers, overdue) = (1, 1);
+        let series = drop_labels().count() + DefaultLimit::ALL.len() + transfers + overdue;
         assert_eq!(recorded.len(), series, "the drop has no second series");
     }
 

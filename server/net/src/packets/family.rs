@@ -2,6 +2,7 @@
 
 use crate::backend::LeaseBackend;
 use crate::metrics::{FamilyMetrics, ThreadCounters};
+use crate::packets::origin::{Origin, Purpose};
 use crate::packets::outbox::Datagram;
 use crate::packets::receive::{BatchOutput, Dispatcher};
 use crate::packets::service::Service;
@@ -13,6 +14,7 @@ use server_link::{Interface, Neighbours, Wanted};
 use std::fmt::{Debug, Display};
 use std::io;
 use std::net::{IpAddr, SocketAddr};
+use std::time::Duration;
 
 /// DHCPv4 or DHCPv6. The packet path is compiled once for each.
 pub(crate) trait Family: Copy + Debug + Default + Send + Sync + 'static {
@@ -43,6 +45,8 @@ pub(crate) trait Family: Copy + Debug + Default + Send + Sync + 'static {
     /// True if it serves point-to-point links, and so patterns of interface names.
     const SERVES_POINT_TO_POINT: bool;
     const METRICS: FamilyMetrics;
+    /// The age at which a deferred DHCPDISCOVER or Solicit is dropped.
+    const SEARCH_AGE_MAX: Duration;
 
     fn type_label(message_type: Self::MessageType) -> &'static str;
 
@@ -80,6 +84,9 @@ pub(crate) trait Family: Copy + Debug + Default + Send + Sync + 'static {
 
     /// True if the datagram is a DHCPDISCOVER or a Solicit.
     fn is_search(datagram: &[u8]) -> bool;
+
+    /// Calls `body` with the facts of a datagram, unless it is no valid DHCP message.
+    fn with_origin<R>(datagram: &[u8], body: impl FnOnce(Purpose, Origin<'_>) -> R) -> Option<R>;
 
     /// Decides about a batch of datagrams.
     fn dispatch<'b, P: LeaseBackend>(

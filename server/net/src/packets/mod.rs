@@ -1,6 +1,7 @@
 //! The packet path that both families share: sockets, batches, limits and threads.
 
 pub(crate) mod authorization;
+mod backlog;
 pub(crate) mod direct_link;
 pub(crate) mod family;
 pub(crate) mod limit_events;
@@ -11,6 +12,7 @@ mod offload_watch;
 pub(crate) mod origin;
 pub(crate) mod outbox;
 pub(crate) mod overload;
+mod packed;
 mod partner_watch;
 pub(crate) mod rate;
 pub(crate) mod receive;

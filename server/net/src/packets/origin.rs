@@ -1,6 +1,8 @@
 //! The facts of a message that limits depend on, in one form for both families.
 
 use replication_ledger::HardwareAddress;
+use server_rules::hash_identifiers;
+use std::hash::RandomState;
 use std::net::IpAddr;
 use tracing::field::{DisplayValue, display};
 
@@ -18,6 +20,13 @@ pub(crate) enum Purpose {
     Other,
 }
 
+impl Purpose {
+    /// True if a client that sends this no longer waits for the answer to an earlier search.
+    pub(crate) fn ends_search(self) -> bool {
+        !matches!(self, Purpose::Information | Purpose::Leasequery)
+    }
+}
+
 /// The client of a message, and its line.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Origin<'m> {
@@ -32,6 +41,26 @@ pub(crate) struct Origin<'m> {
 }
 
 impl Origin<'_> {
+    /// Returns a hash of the client and its line.
+    pub(crate) fn client_key(&self, keys: &RandomState) -> u64 {
+        let client = self.client_id.unwrap_or(self.hardware.octets());
+        // An identifier may have the octets of a hardware address.
+        self.key_on_line(keys, Some(client)) ^ u64::from(self.client_id.is_some())
+    }
+
+    /// Returns a hash of the relay agent and the circuit.
+    pub(crate) fn line_key(&self, keys: &RandomState) -> u64 {
+        self.key_on_line(keys, None)
+    }
+
+    fn key_on_line(&self, keys: &RandomState, client: Option<&[u8]>) -> u64 {
+        let relay: &[u8] = match self.relay {
+            IpAddr::V4(giaddr) => &giaddr.octets(),
+            IpAddr::V6(link_address) => &link_address.octets(),
+        };
+        hash_identifiers(keys, [Some(relay), client, self.circuit_id, self.remote_id])
+    }
+
     /// Returns the fields `giaddr` and `link_address` of a log event, which has one of them.
     pub(crate) fn relay_fields(&self) -> [Option<DisplayValue<IpAddr>>; 2] {
         [self.relay.is_ipv4(), self.relay.is_ipv6()].map(|is| is.then(|| display(self.relay)))

@@ -2,7 +2,6 @@
 
 use crate::packets::family::Family;
 use crate::packets::local_address::LocalAddress;
-use crate::packets::overload::Footprint;
 use crate::packets::sockets::ReplyRoute;
 use server_link::EthernetAddress;
 use server_rules::Revocation;
@@ -20,6 +19,8 @@ pub(crate) struct Datagram<'b, F: Family> {
     pub(crate) hardware: Option<EthernetAddress>,
     /// How often it was processed before. That happens after each probe, and after a refusal.
     pub(crate) passes: u8,
+    /// See [`server_rules::ParsedMessage::is_overdue`].
+    pub(crate) is_overdue: bool,
 }
 
 /// A copy of a datagram that has not been processed yet.
@@ -28,23 +29,18 @@ pub(crate) struct OwnedDatagram<F: Family> {
     source: F::Address,
     local: Option<LocalAddress>,
     hardware: Option<EthernetAddress>,
+    is_overdue: bool,
 }
 
 impl<F: Family> OwnedDatagram<F> {
     pub(crate) fn new(datagram: &Datagram<'_, F>) -> Self {
-        let Datagram { octets, source, local, hardware, .. } = *datagram;
-        OwnedDatagram { octets: octets.into(), source, local, hardware }
+        let Datagram { octets, source, local, hardware, is_overdue, .. } = *datagram;
+        OwnedDatagram { octets: octets.into(), source, local, hardware, is_overdue }
     }
 
     pub(crate) fn borrowed(&self) -> Datagram<'_, F> {
-        let OwnedDatagram { ref octets, source, local, hardware } = *self;
-        Datagram { octets, source, local, hardware, passes: 0 }
-    }
-}
-
-impl<F: Family> Footprint for OwnedDatagram<F> {
-    fn footprint(&self) -> usize {
-        size_of::<Self>() + self.octets.len()
+        let OwnedDatagram { ref octets, source, local, hardware, is_overdue } = *self;
+        Datagram { octets, source, local, hardware, passes: 0, is_overdue }
     }
 }
 

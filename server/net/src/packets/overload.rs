@@ -3,7 +3,7 @@
 //! An exchange waits in two queues: the socket, and the promises in flight ([`CommitWindow`]). While
 //! either delays messages by more than its target, *searches* (DHCPDISCOVERs and Solicits) move to
 //! a third queue ([`Deferred`]), and all other messages overtake them. Deferring loses no client, so
-//! it can begin at once. Searches are dropped only when the overload has proved to be sustained.
+//! it can begin at once. A search is decided only when it leaves that queue, by the state at that time.
 //!
 //! Nothing here reads a clock or a socket. docs/reference/overload.md describes the effects.
 
@@ -15,19 +15,21 @@ mod model;
 mod tests;
 
 use crate::limits::{
-    BATCH_LEN_MAX, CATCH_UP_PERIOD, CATCH_UP_SEARCHES_MIN, MESSAGE_AGE_MAX, MESSAGES_PER_SEARCH,
-    OVERLOAD_ENDS_AFTER, PROMISES_BACKLOG, RECORDED_DROPS_PER_SECOND, SOCKET_DELAY_TARGET,
+    BATCH_LEN_MAX, CATCH_UP_PERIOD, CATCH_UP_SEARCHES_MIN, DEFERRED_LEN_GUARANTEED,
+    DEFERRED_LEN_MAX, MESSAGE_AGE_MAX, MESSAGES_PER_SEARCH, PROMISES_BACKLOG,
+    RECORDED_DROPS_PER_SECOND, SOCKET_DELAY_CRITICAL, SOCKET_DELAY_TARGET,
 };
 use crate::packets::origin::Purpose;
 pub(crate) use commit_window::CommitWindow;
-use deferred::Deferred;
-pub(crate) use deferred::{Footprint, Search};
+use deferred::{Deferred, Dropped};
+pub(crate) use deferred::{Footprint, Search, Sender};
 use server_link::Queue;
 use server_rules::DropReason;
+use std::hash::RandomState;
 use std::time::{Duration, Instant};
 
 /// The state of both queues when a batch was received.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Load {
     /// All zeros unless the batch was full.
     pub(crate) socket: Queue,
@@ -35,12 +37,19 @@ pub(crate) struct Load {
     pub(crate) pending: usize,
     /// See [`CommitWindow::room`].
     pub(crate) room: usize,
+    /// The member answers no client at present, as during some failovers.
+    pub(crate) is_silent: bool,
+    /// The memory that the deferred searches of the other threads take.
+    pub(crate) deferred_elsewhere: usize,
 }
 
 impl Load {
-    /// True if a queue may soon overflow, and lose messages of any type.
+    /// True if a queue may soon overflow, and lose messages of any type, or if requests may soon be
+    /// retransmitted. Those would earn credit for more searches, and so sustain the congestion.
     fn is_critical(&self) -> bool {
-        self.socket.used > self.socket.capacity / 2 || self.pending > PROMISES_BACKLOG
+        self.socket.used > self.socket.capacity / 2
+            || self.socket.age > SOCKET_DELAY_CRITICAL
+            || self.pending > PROMISES_BACKLOG
     }
 
     fn is_congested(&self) -> bool {
@@ -60,7 +69,8 @@ pub(crate) enum Shedding {
     #[default]
     Nothing,
     Searches,
-    /// The types that clients retransmit, which excludes DHCPRELEASE and DHCPDECLINE.
+    /// The types that clients retransmit, which excludes DHCPRELEASE and DHCPDECLINE. Valid searches
+    /// have been deferred before.
     Retransmitted,
 }
 
@@ -78,12 +88,28 @@ impl Shedding {
     }
 }
 
+/// A received message, as admission control sees it.
+pub(crate) trait Candidate {
+    /// The form in which it waits.
+    type Kept;
+
+    /// True for a DHCPDISCOVER or a Solicit. It is cheaper than [`Candidate::sender`].
+    fn is_search(&self) -> bool;
+
+    /// Returns `None` if the message is invalid, or does not make a search of its client obsolete.
+    fn sender(&self, keys: &RandomState) -> Option<Sender>;
+
+    fn keep(&self) -> Self::Kept;
+}
+
 /// The deferred searches whose wait is over.
 pub(crate) struct Released<T> {
     pub(crate) admitted: Vec<Search<T>>,
     pub(crate) shed: Vec<Search<T>>,
     /// The number of further dropped searches, which are not worth decoding.
     pub(crate) discarded: usize,
+    /// See [`Dropped::superseded`].
+    pub(crate) superseded: usize,
 }
 
 impl<T> Released<T> {
@@ -99,17 +125,16 @@ pub(crate) struct Admission<T> {
     /// The searches that earlier batches have earned but not used.
     credit: f64,
     last_batch_at: Instant,
-    /// Until then, commits count as the bottleneck.
-    paced_until: Instant,
+    keys: RandomState,
     /// The start of a second, and the number of drops that may still be recorded in it.
     recordable: (Instant, usize),
 }
 
 impl<T: Footprint> Admission<T> {
-    pub(crate) fn new(now: Instant) -> Self {
-        let deferred = Deferred::new(now);
-        let recordable = (now, RECORDED_DROPS_PER_SECOND);
-        Admission { deferred, credit: 0.0, last_batch_at: now, paced_until: now, recordable }
+    /// A search is dropped when it is older than `age_max`.
+    pub(crate) fn new(age_max: Duration, keys: RandomState, now: Instant) -> Self {
+        let (deferred, recordable) = (Deferred::new(age_max), (now, RECORDED_DROPS_PER_SECOND));
+        Admission { deferred, credit: 0.0, last_batch_at: now, keys, recordable }
     }
 
     /// True if [`Admission::schedule`] must be called even if nothing is received.
@@ -117,41 +142,73 @@ impl<T: Footprint> Admission<T> {
         !self.deferred.is_empty()
     }
 
-    /// Removes the searches that must wait from a received batch. `copy_search` returns `None` for
-    /// other messages, and is called only during congestion.
-    pub(crate) fn schedule<M>(
+    /// Returns the number of deferred searches, and the octets that they take.
+    pub(crate) fn backlog(&self) -> (usize, usize) {
+        (self.deferred.len(), self.deferred.octets())
+    }
+
+    /// Removes the searches that must wait from a received batch. `view` is called only during
+    /// congestion, and until its backlog has ended.
+    pub(crate) fn schedule<M, C: Candidate<Kept = T>>(
         &mut self,
         batch: &mut Vec<M>,
-        copy_search: impl Fn(&M) -> Option<T>,
+        view: impl Fn(&M) -> C,
         load: Load,
         now: Instant,
     ) -> Released<T> {
-        let previous_batch_at = std::mem::replace(&mut self.last_batch_at, now);
-        if load.is_congested() && load.shedding() == Shedding::Nothing {
-            let arrived_at = now.checked_sub(load.socket.age).unwrap_or(now);
-            batch.retain(|received| {
-                let Some(message) = copy_search(received) else { return true };
-                self.deferred.push(Search { message, arrived_at }, now);
-                false
-            });
+        let elapsed = now - std::mem::replace(&mut self.last_batch_at, now);
+        let (mut admitted, mut dropped) = (Vec::new(), Dropped::default());
+        if load.is_congested() || self.has_deferred() {
+            let received = batch.len();
+            batch.retain(|message| !self.defer(&view(message), load, now, &mut dropped));
+            let room = DEFERRED_LEN_MAX.saturating_sub(load.deferred_elsewhere);
+            self.deferred.shed(room.max(DEFERRED_LEN_GUARANTEED), now, &mut dropped);
+            // A silent member would drop its whole backlog within moments.
+            if !load.is_critical() && !load.is_silent {
+                self.earn(load, batch.len(), received - batch.len(), elapsed);
+                let count = BATCH_LEN_MAX.min(self.credit as usize);
+                admitted = self.deferred.take(count, now, &mut dropped);
+                self.credit -= count as f64;
+            }
+            if !self.has_deferred() {
+                self.credit = self.credit.fract();
+                self.deferred.shrink();
+            }
         }
-        if load.room == 0 {
-            self.paced_until = now + OVERLOAD_ENDS_AFTER;
-        }
-        let mut shed = self.deferred.shed(load.is_critical(), now);
+        let Dropped { mut shed, superseded } = dropped;
         let discarded = self.discard_excess(&mut shed, now);
-        if self.deferred.is_empty() || load.is_critical() {
-            return Released { admitted: Vec::new(), shed, discarded };
+        Released { admitted, shed, discarded, superseded }
+    }
+
+    /// Defers a search, and returns true. Another message may cancel the search of its client,
+    /// which has then been answered by another server, or has given up.
+    fn defer(
+        &mut self,
+        message: &impl Candidate<Kept = T>,
+        load: Load,
+        now: Instant,
+        dropped: &mut Dropped<T>,
+    ) -> bool {
+        let is_search = message.is_search();
+        // A silent member must notice that clients are waiting, unless it would drop them unseen.
+        let may_wait = !load.is_silent || load.shedding() == Shedding::Retransmitted;
+        let matters = if is_search { may_wait } else { self.has_deferred() };
+        let Some(sender) = matters.then(|| message.sender(&self.keys)).flatten() else {
+            return false;
+        };
+        if is_search {
+            let arrived_at = now.checked_sub(load.socket.age).unwrap_or(now);
+            self.deferred.push(sender, message.keep(), arrived_at, dropped);
+        } else {
+            self.deferred.cancel(sender, dropped);
         }
-        let credit = self.credit + self.earned(load, batch.len(), now - previous_batch_at, now);
-        self.credit = credit.fract();
-        Released { admitted: self.deferred.take(credit as usize, now), shed, discarded }
+        is_search
     }
 
     /// Returns the credit of admitted searches that a rate limit then refused. Otherwise a flood from
     /// one sender would use up the share of all new clients.
     pub(crate) fn refund(&mut self, searches: u32) {
-        self.credit = (self.credit + f64::from(searches)).min(BATCH_LEN_MAX as f64);
+        self.credit += f64::from(searches);
     }
 
     /// Removes the dropped searches beyond [`RECORDED_DROPS_PER_SECOND`], and returns their number.
@@ -165,18 +222,18 @@ impl<T: Footprint> Admission<T> {
         shed.drain(kept..).count()
     }
 
-    /// Returns how many deferred searches may follow a batch of `served` messages.
-    fn earned(&self, load: Load, served: usize, elapsed: Duration, now: Instant) -> f64 {
+    /// Adds the credit for a batch of which `served` messages are served, and `deferred` are not.
+    fn earn(&mut self, load: Load, served: usize, deferred: usize, elapsed: Duration) {
         let periods = elapsed.div_duration_f64(CATCH_UP_PERIOD).min(1.0);
         let paced = |searches: usize| searches.max(CATCH_UP_SEARCHES_MIN) as f64 * periods;
-        if load.is_congested() {
+        let (earned, room) = if load.is_congested() {
             // Other messages may be the cause, and must not lock out new clients.
-            paced(0).max(served as f64 / MESSAGES_PER_SEARCH as f64)
-        } else if now < self.paced_until {
-            // An offer takes room in the window only when its request arrives.
-            paced(load.room)
+            (paced(0).max(served as f64 / MESSAGES_PER_SEARCH as f64), 0)
         } else {
-            BATCH_LEN_MAX as f64
-        }
+            // New searches were deferred only so that they do not overtake the backlog. That is
+            // paced, because an offer takes room in the window only when its request arrives.
+            (paced(load.room).max(deferred as f64), load.room)
+        };
+        self.credit = (self.credit + earned).min(room.max(BATCH_LEN_MAX) as f64);
     }
 }

@@ -32,9 +32,8 @@ use crate::limits::{
 use crate::packets::origin::{Origin, Purpose};
 use crate::targets;
 use replication_ledger::{MessageRates, VpnAddress};
-use server_rules::{DropReason, hash_identifiers};
+use server_rules::DropReason;
 use std::hash::{BuildHasher, RandomState};
-use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
 /// Messages that one sender may send per second, on average. 0 means no limit.
@@ -163,7 +162,7 @@ impl RateGuard {
         if client > 0 {
             self.take(
                 BucketKind::Client,
-                self.client_key(origin),
+                origin.client_key(&self.keys),
                 Rate::per_second(client),
                 origin,
             )?;
@@ -189,24 +188,9 @@ impl RateGuard {
         Ok(())
     }
 
-    fn client_key(&self, origin: &Origin<'_>) -> u64 {
-        let client = origin.client_id.unwrap_or(origin.hardware.octets());
-        self.key_on_line(origin, origin.client_id.is_some(), Some(client))
-    }
-
     /// Returns `None` if the relay agent names no circuit.
     fn circuit_key(&self, origin: &Origin<'_>) -> Option<u64> {
-        origin.circuit_id.or(origin.remote_id).map(|_| self.key_on_line(origin, false, None))
-    }
-
-    fn key_on_line(&self, origin: &Origin<'_>, is_identifier: bool, client: Option<&[u8]>) -> u64 {
-        let relay: &[u8] = match origin.relay {
-            IpAddr::V4(giaddr) => &giaddr.octets(),
-            IpAddr::V6(link_address) => &link_address.octets(),
-        };
-        let line = [Some(relay), client, origin.circuit_id, origin.remote_id];
-        // An identifier may have the octets of a hardware address.
-        hash_identifiers(&self.keys, line) ^ u64::from(is_identifier)
+        origin.circuit_id.or(origin.remote_id).map(|_| origin.line_key(&self.keys))
     }
 
     fn take(

@@ -8,12 +8,13 @@ use crate::limits::{
 };
 use crate::metrics::ThreadCounters;
 use crate::packets::authorization::Queries;
+use crate::packets::backlog::{Share, serve_released};
 use crate::packets::family::Family;
 use crate::packets::limit_events::LimitEvents;
 use crate::packets::local_address::LocalAddress;
 use crate::packets::observations::Observations;
-use crate::packets::outbox::{Datagram, Outbox, OwnedDatagram};
-use crate::packets::overload::{Admission, Load, Released, Shedding};
+use crate::packets::outbox::{Datagram, Outbox};
+use crate::packets::overload::{Admission, Load, Shedding};
 use crate::packets::rate::RateGuard;
 use crate::packets::revocations;
 use crate::packets::second_decision::SecondDecisions;
@@ -28,6 +29,7 @@ use replication_member::Observation;
 use server_link::{EthernetAddress, Queue};
 use server_rules::DropReason;
 use server_rules::coverage::PathMessage;
+use std::hash::RandomState;
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -52,12 +54,8 @@ pub(crate) struct ReceivedDatagram<F: Family> {
 impl<F: Family> ReceivedDatagram<F> {
     fn within<'b>(&self, buffers: &'b [Buffer]) -> Datagram<'b, F> {
         let ReceivedDatagram { buffer, ref octets, source, local, hardware } = *self;
-        Datagram { octets: &buffers[buffer][octets.clone()], source, local, hardware, passes: 0 }
-    }
-
-    fn copy_if_search(&self, buffers: &[Buffer]) -> Option<OwnedDatagram<F>> {
-        let datagram = self.within(buffers);
-        F::is_search(datagram.octets).then(|| OwnedDatagram::new(&datagram))
+        let octets = &buffers[buffer][octets.clone()];
+        Datagram { octets, source, local, hardware, passes: 0, is_overdue: false }
     }
 }
 
@@ -166,7 +164,8 @@ pub(crate) fn receive<P: LeaseBackend, F: Family>(
     let mut headers = dispatcher.sockets.headers(socket_id);
     let (mut drops, mut drops_read_at) = (0, Instant::now());
     let mut late_until = Instant::now();
-    let mut admission = Admission::new(Instant::now());
+    let mut admission = Admission::new(F::SEARCH_AGE_MAX, RandomState::new(), Instant::now());
+    let mut share = Share::default();
     while !stop.is_requested() {
         dispatcher.sockets.receive(
             socket_id,
@@ -201,16 +200,18 @@ pub(crate) fn receive<P: LeaseBackend, F: Family>(
             late_until = Instant::now() + LATE_PERIOD;
         }
         output.flood.begin(received.len());
-        let load = load(&dispatcher.service, queue.filter(|_| is_full), received_at);
-        let copy_search = |it: &ReceivedDatagram<F>| it.copy_if_search(&buffers);
-        let released = admission.schedule(&mut received, copy_search, load, received_at);
+        let load = load(&dispatcher.service, queue.filter(|_| is_full), &share, received_at);
+        let view = |datagram: &ReceivedDatagram<F>| datagram.within(&buffers);
+        let released = admission.schedule(&mut received, view, load, received_at);
+        share.update(&dispatcher.service, &admission);
         if !received.is_empty() {
             (output.is_late, output.shedding) = (received_at < late_until, load.shedding());
             let datagrams = received.iter().map(|datagram| datagram.within(&buffers));
             serve_batch(dispatcher, socket_id, datagrams, received_at, &mut output, &mut counters);
         }
         output.rates.refused = 0;
-        serve_released(dispatcher, socket_id, &released, late_until, &mut output, &mut counters);
+        let socket = (dispatcher, socket_id);
+        serve_released(socket, &released, late_until, &mut buffers, &mut output, &mut counters);
         admission.refund(output.rates.refused);
         // Larger batches cost less per message, here and in the log.
         if admission.has_deferred() && !is_full && !released.has_full_batch() {
@@ -224,33 +225,19 @@ pub(crate) fn receive<P: LeaseBackend, F: Family>(
     }
 }
 
-fn load(service: &Service<impl LeaseBackend>, socket: Option<Queue>, now: Instant) -> Load {
+fn load<P: LeaseBackend>(
+    service: &Service<P>,
+    socket: Option<Queue>,
+    share: &Share,
+    now: Instant,
+) -> Load {
     let room = service.commit_window.lock().room(now);
-    Load { socket: socket.unwrap_or_default(), pending: service.promises_in_flight(), room }
-}
-
-/// Serves or drops messages that were deferred.
-fn serve_released<P: LeaseBackend, F: Family>(
-    dispatcher: &Arc<Dispatcher<P, F>>,
-    socket_id: SocketId,
-    Released { admitted, shed, discarded }: &Released<OwnedDatagram<F>>,
-    late_until: Instant,
-    output: &mut BatchOutput<F>,
-    counters: &mut ThreadCounters<F>,
-) {
-    if *discarded > 0 {
-        counters.discarded_searches(*discarded as u64);
-        counters.flush();
-        // The table of recent clients does not show these clients as unserved.
-        dispatcher.service.health.overloaded(Instant::now());
-    }
-    for (searches, shedding) in [(admitted, Shedding::Nothing), (shed, Shedding::Searches)] {
-        for batch in searches.chunks(BATCH_LEN_MAX) {
-            output.is_late = batch.iter().any(|search| search.arrived_at < late_until);
-            output.shedding = shedding;
-            let datagrams = batch.iter().map(|search| search.message.borrowed());
-            serve_batch(dispatcher, socket_id, datagrams, Instant::now(), output, counters);
-        }
+    Load {
+        socket: socket.unwrap_or_default(),
+        pending: service.promises_in_flight(),
+        room,
+        is_silent: !service.backend.standing().1.serves(),
+        deferred_elsewhere: share.octets_of_others(service),
     }
 }
 

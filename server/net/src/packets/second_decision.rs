@@ -34,16 +34,17 @@ pub(crate) struct KeptDatagram<F: Family> {
     source: F::Address,
     local: Option<LocalAddress>,
     hardware: Option<EthernetAddress>,
+    is_overdue: bool,
 }
 
 impl<F: Family> KeptDatagram<F> {
     /// Copies a datagram to the end of `buffer`. `None` if it was decided before.
     pub(crate) fn new(datagram: &Datagram<'_, F>, buffer: &mut Vec<u8>) -> Option<Self> {
-        let Datagram { octets, source, local, hardware, passes } = *datagram;
+        let Datagram { octets, source, local, hardware, passes, is_overdue } = *datagram;
         (passes == 0).then(|| {
             buffer.extend_from_slice(octets);
             let position = buffer.len() - octets.len()..buffer.len();
-            KeptDatagram { position, source, local, hardware }
+            KeptDatagram { position, source, local, hardware, is_overdue }
         })
     }
 }
@@ -123,8 +124,8 @@ impl<F: Family> SecondDecisions<F> {
         socket_id: SocketId,
         now: Instant,
     ) -> bool {
-        let Datagram { octets, source, local, hardware, .. } = *datagram;
-        let kept = KeptDatagram { position: 0..octets.len(), source, local, hardware };
+        let Datagram { octets, source, local, hardware, is_overdue, .. } = *datagram;
+        let kept = KeptDatagram { position: 0..octets.len(), source, local, hardware, is_overdue };
         self.add(Some(kept), octets, FirstAttempt { socket_id, received_at: now, ended: None })
     }
 
@@ -158,8 +159,8 @@ pub(crate) fn run<P: LeaseBackend, F: Family>(dispatcher: &Arc<Dispatcher<P, F>>
             }
             hold(backend, stop);
             let datagrams = batch.iter().map(|WaitingMessage { octets, datagram, .. }| {
-                let KeptDatagram { source, local, hardware, .. } = *datagram;
-                Datagram { octets, source, local, hardware, passes: 1 }
+                let KeptDatagram { source, local, hardware, is_overdue, .. } = *datagram;
+                Datagram { octets, source, local, hardware, passes: 1, is_overdue }
             });
             let FirstAttempt { socket_id, received_at, .. } = batch[0].attempt;
             serve_batch(dispatcher, socket_id, datagrams, received_at, &mut output, &mut counters);

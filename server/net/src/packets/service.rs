@@ -79,6 +79,8 @@ pub struct Service<P> {
     pending_gauge: metrics::Gauge,
     /// No other lock is taken while it is held.
     pub(crate) commit_window: Mutex<CommitWindow>,
+    /// The memory that the deferred searches of all threads take.
+    pub(crate) deferred_octets: AtomicUsize,
     pub(crate) rates: Rates,
     pub(crate) recent: Arc<RecentClientTable>,
     pub(crate) rates6: Rates,
@@ -111,6 +113,7 @@ impl<P: LeaseBackend> Service<P> {
             pending_count: AtomicUsize::new(0),
             pending_gauge: metrics::gauge!("leasehold_dhcp_acks_pending"),
             commit_window: Mutex::default(),
+            deferred_octets: AtomicUsize::new(0),
             rates: Rates::default(),
             recent: Arc::default(),
             rates6: Rates::default(),

@@ -77,7 +77,9 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
                 }
             };
             let admitted = admit(received_on, &datagram, message, network, output, counters);
-            let (shared, parsed) = ((service, sockets, received_on), ParsedMessage::new(message));
+            let (shared, mut parsed) =
+                ((service, sockets, received_on), ParsedMessage::new(message));
+            parsed.is_overdue = datagram.is_overdue;
             let is_unanswered = admitted.is_ok() && !context.mode.serves();
             output.observe(service, is_unanswered.then_some(Observation::Client));
             if context.is_unconfirmed && admitted.is_ok() {

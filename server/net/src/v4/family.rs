@@ -1,6 +1,7 @@
 //! Joins DHCPv4 to the shared packet path.
 
 use crate::backend::LeaseBackend;
+use crate::limits::DISCOVER_AGE_MAX;
 use crate::metrics::{FamilyMetrics, ThreadCounters};
 use crate::packets::family::Family;
 use crate::packets::origin::{Origin, Purpose};
@@ -17,6 +18,7 @@ use server_rules::{ClientMessage, ParsedMessage};
 use server_wire::{BOOTP_PORT_SERVER, Message, MessageType, OptionCode};
 use std::io;
 use std::net::{IpAddr, SocketAddrV4};
+use std::time::Duration;
 
 /// The position of the first option, after the header and the magic cookie (RFC 2131 section 3).
 const OPTIONS_OFFSET: usize = 240;
@@ -39,6 +41,7 @@ impl Family for Dhcp4 {
     /// The link protocol assigns the IPv4 address of a peer, as IPCP does for PPP (RFC 1332).
     const SERVES_POINT_TO_POINT: bool = false;
     const METRICS: FamilyMetrics = FamilyMetrics::DHCP4;
+    const SEARCH_AGE_MAX: Duration = DISCOVER_AGE_MAX;
 
     fn type_label(message_type: Option<MessageType>) -> &'static str {
         message_type.map_or("bootp", MessageType::as_str)
@@ -83,6 +86,12 @@ impl Family for Dhcp4 {
             _ => Message::decode(datagram).ok().and_then(|message| message.message_type()),
         };
         Purpose::from(message_type) == Purpose::Search
+    }
+
+    fn with_origin<R>(datagram: &[u8], body: impl FnOnce(Purpose, Origin<'_>) -> R) -> Option<R> {
+        let decoded = Message::decode(datagram);
+        let message = decoded.as_ref().ok()?;
+        Some(body(message.message_type()?.into(), (&ParsedMessage::new(message)).into()))
     }
 
     fn dispatch<'b, P: LeaseBackend>(

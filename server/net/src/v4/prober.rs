@@ -82,6 +82,7 @@ pub(crate) struct DeferredMessage {
     received_at: Instant,
     /// The number of probes for this message.
     probes: u8,
+    is_overdue: bool,
 }
 
 /// The result of a probe.
@@ -121,6 +122,7 @@ impl Prober {
             socket_id,
             received_at: Instant::now(),
             probes: datagram.passes + 1,
+            is_overdue: datagram.is_overdue,
         };
         self.add_with(probe, Sequel::Message(message))
     }
@@ -302,9 +304,16 @@ impl<P: LeaseBackend> SecondDispatch<'_, P> {
             };
             service.backend.propose_many(standing, commands, Box::new(done));
         }
-        let DeferredMessage { octets, source, local, socket_id, received_at, probes } = message;
-        let datagram =
-            Datagram { octets, source: *source, local: *local, hardware: None, passes: *probes };
+        let DeferredMessage { octets, source, local, socket_id, received_at, probes, is_overdue } =
+            message;
+        let datagram = Datagram {
+            octets,
+            source: *source,
+            local: *local,
+            hardware: None,
+            passes: *probes,
+            is_overdue: *is_overdue,
+        };
         serve_batch(
             self.dispatcher,
             *socket_id,
@@ -409,8 +418,14 @@ mod tests {
     fn add(prober: &Prober, number: u8) -> bool {
         let probe = Probe { address: address(number), wait_millis: TIMEOUT_MILLIS };
         let source = SocketAddrV4::new(address(1).ip, 67);
-        let datagram =
-            Datagram { octets: &[number], source, local: None, hardware: None, passes: 0 };
+        let datagram = Datagram {
+            octets: &[number],
+            source,
+            local: None,
+            hardware: None,
+            passes: 0,
+            is_overdue: false,
+        };
         prober.add(probe, &datagram, SocketId::Udp(0))
     }
 
@@ -446,7 +461,14 @@ mod tests {
         for number in 0..PROBES_IN_FLIGHT_MAX {
             let address = VpnAddress::global(Ipv4Addr::from(number as u32));
             let probe = Probe { address, wait_millis: 1 };
-            let datagram = Datagram { octets: &[], source, local: None, hardware: None, passes: 0 };
+            let datagram = Datagram {
+                octets: &[],
+                source,
+                local: None,
+                hardware: None,
+                passes: 0,
+                is_overdue: false,
+            };
             assert!(prober.add(probe, &datagram, SocketId::Udp(0)));
         }
         assert!(!add(&prober, 10));

@@ -175,10 +175,13 @@ fn a_discover_is_recognized_wherever_its_type_is() {
 fn a_shed_discover_is_recorded_with_its_reason() {
     let fixture = Fixture::new();
     fixture.service.add_pending(PROMISES_BACKLOG + 1);
-    let mut discover = message(1, 1, &[]);
-    discover.resize(REQUEST_LEN_MAX, 0);
+    let (mut discover, mut clients) = (message(1, 1, &[]), 0u32..);
+    discover.resize(REQUEST_LEN_MAX, 0xff);
     until(|| {
-        (0..100).for_each(|_| fixture.send(&discover));
+        for client in clients.by_ref().take(100) {
+            discover[30..34].copy_from_slice(&client.to_be_bytes());
+            fixture.send(&discover);
+        }
         fixture.service.recent.search(&ClientSearch::Reasons(&["backlog"]), 1).clients.pop()
     });
     fixture.service.remove_pending(PROMISES_BACKLOG + 1);

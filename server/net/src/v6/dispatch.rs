@@ -92,7 +92,8 @@ impl<P: LeaseBackend> Batch<'_, P> {
         packet: &Packet<'_>,
         context: &DecisionContext<'_, P::View<'_>>,
     ) {
-        let parsed = ParsedMessage::new(packet, self.received_on.arrival(datagram));
+        let mut parsed = ParsedMessage::new(packet, self.received_on.arrival(datagram));
+        parsed.is_overdue = datagram.is_overdue;
         if packet.message.message_type == MessageType::LEASEQUERY {
             if let Err(reason) = self.answer_leasequery(datagram, &parsed, context) {
                 report_drop(&parsed, reason);

@@ -1,6 +1,7 @@
 //! Joins DHCPv6 to the shared packet path.
 
 use crate::backend::LeaseBackend;
+use crate::limits::SOLICIT_AGE_MAX;
 use crate::metrics::{FamilyMetrics, ThreadCounters};
 use crate::packets::family::Family;
 use crate::packets::origin::{Origin, Purpose};
@@ -13,11 +14,12 @@ use crate::v6::{dispatch, outcomes};
 use nix::sys::socket::SockaddrIn6;
 use server_link::frame::UdpDatagram;
 use server_link::{Interface, Neighbours, Wanted, frame6};
-use server_rules::v6::ParsedMessage;
+use server_rules::v6::{Arrival, ParsedMessage};
 use server_rules::{ClientMessage, V6};
 use server_wire::v6::{MessageType, PORT_SERVER, Packet};
 use std::io;
 use std::net::{IpAddr, Ipv6Addr, SocketAddrV6};
+use std::time::Duration;
 
 /// DHCPv6.
 #[derive(Clone, Copy, Debug, Default)]
@@ -36,6 +38,7 @@ impl Family for Dhcp6 {
     const WANTED: Wanted = Wanted::Multicasts6;
     const SERVES_POINT_TO_POINT: bool = true;
     const METRICS: FamilyMetrics = FamilyMetrics::DHCP6;
+    const SEARCH_AGE_MAX: Duration = SOLICIT_AGE_MAX;
 
     fn type_label(label: &'static str) -> &'static str {
         label
@@ -80,6 +83,22 @@ impl Family for Dhcp6 {
 
     fn is_search(datagram: &[u8]) -> bool {
         matches!(&Packet::decode(datagram), Ok(it) if Purpose::Search == it.message.message_type.into())
+    }
+
+    fn with_origin<R>(datagram: &[u8], body: impl FnOnce(Purpose, Origin<'_>) -> R) -> Option<R> {
+        let decoded = Packet::decode(datagram);
+        let packet = decoded.as_ref().ok()?;
+        // The caller accounts for the source.
+        let arrival = Arrival {
+            source: Ipv6Addr::UNSPECIFIED,
+            source_port: 0,
+            link: None,
+            frame_source: None,
+        };
+        Some(body(
+            packet.message.message_type.into(),
+            (&ParsedMessage::new(packet, arrival)).into(),
+        ))
     }
 
     fn dispatch<'b, P: LeaseBackend>(

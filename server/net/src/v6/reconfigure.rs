@@ -116,7 +116,7 @@ fn route<P: LeaseBackend>(
     };
     let hardware = hardware.octets().try_into().ok().filter(|_| is_direct);
     let local = service.relay_targets.get(*sender.ip());
-    let last = Datagram { octets, source: sender, local, hardware, passes: 0 };
+    let last = Datagram { octets, source: sender, local, hardware, passes: 0, is_overdue: false };
     Some((socket_id, sockets.received_on(socket_id).route(&last, &packet)))
 }
 

@@ -88,8 +88,14 @@ mod tests {
         let with_port = [&relayed[..], &[0, 135, 0, 2, 0, 0]].concat();
         let route = |received_on: &ReceivedOn, octets: &[u8]| {
             let source = "[fe80::9%3]:4000".parse().expect("an address");
-            let datagram =
-                Datagram { octets, source, local: None, hardware: Some([2; 6]), passes: 0 };
+            let datagram = Datagram {
+                octets,
+                source,
+                local: None,
+                hardware: Some([2; 6]),
+                passes: 0,
+                is_overdue: false,
+            };
             match received_on.route(&datagram, &Packet::decode(octets).expect("a message")) {
                 ReplyRoute::Ip(to, _) => (to.to_string(), None),
                 ReplyRoute::Frame(link, it) => (it.to.to_string(), Some(link).zip(it.hardware)),

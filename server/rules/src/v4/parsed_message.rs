@@ -20,6 +20,9 @@ pub struct ParsedMessage<'m> {
     pub hardware: HardwareAddress,
     /// Option 61.
     pub client_id: Option<&'m [u8]>,
+    /// True if an overload has delayed it for so long that its client may have left, or have a lease
+    /// from elsewhere. It may be answered with an offer, but not with a rapid commit.
+    pub is_overdue: bool,
     pub(crate) relay: RelayOptions<'m>,
 }
 
@@ -32,6 +35,7 @@ impl<'m> ParsedMessage<'m> {
             message,
             hardware: HardwareAddress::new(message.header.htype, message.header.chaddr()),
             client_id: message.client_identifier().map(|identifier| identifier.as_octets()),
+            is_overdue: false,
             relay: information.map(RelayOptions::from_information).unwrap_or_default(),
         }
     }

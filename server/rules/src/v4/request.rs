@@ -21,6 +21,8 @@ pub(crate) struct Request<'m> {
     pub(crate) hardware: HardwareAddress,
     pub(crate) relay: RelayOptions<'m>,
     pub(crate) arrival: Arrival,
+    /// See [`crate::ParsedMessage::is_overdue`].
+    pub(crate) is_overdue: bool,
     /// The VPN that the message names. `None` if it is not configured.
     pub(crate) vpn: Option<VpnNumber>,
     /// The server that should answer in place of the owner of the client's bucket.

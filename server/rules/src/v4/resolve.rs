@@ -23,7 +23,7 @@ impl<'m> Request<'m> {
         arrival: Arrival,
         settings: &Settings,
     ) -> Result<Request<'m>, DropReason> {
-        let ParsedMessage { message, hardware, relay, .. } = *parsed;
+        let ParsedMessage { message, hardware, relay, is_overdue, .. } = *parsed;
         let client = identity::client_of(parsed).ok_or(DropReason::NoClientIdentity)?;
         let inputs = ExpressionInputs::new(message, relay);
         let vpn = subnet_selection::vpn_of(message, relay.vss, settings);
@@ -33,6 +33,7 @@ impl<'m> Request<'m> {
             hardware,
             relay,
             arrival,
+            is_overdue,
             vpn,
             preferred_server: None,
             host: None,

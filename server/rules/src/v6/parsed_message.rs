@@ -57,6 +57,8 @@ pub struct ParsedMessage<'m> {
     /// The hardware address from any standard source, for `leasehold why`. A lease gets
     /// one only from the sources in `mac_from`. Empty if there is none.
     pub hardware: HardwareAddress,
+    /// See [`crate::ParsedMessage::is_overdue`].
+    pub is_overdue: bool,
     interface_id: Option<&'m [u8]>,
     remote_id: Option<&'m [u8]>,
     pub(crate) subscriber_id: Option<&'m [u8]>,
@@ -71,6 +73,7 @@ impl<'m> ParsedMessage<'m> {
             arrival,
             duid: packet.message.client_id,
             hardware: HardwareAddress::default(),
+            is_overdue: false,
             interface_id: layers.option(OptionCode::INTERFACE_ID),
             // Without its enterprise number, it names the same line as in DHCPv4.
             remote_id: layers.outwards().find_map(RelayLayer::remote_id).map(|(_, id)| id),

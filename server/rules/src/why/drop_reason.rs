@@ -323,7 +323,11 @@ table! {
     /// A DHCPDISCOVER was dropped, so that begun exchanges can be finished.
     Backlog => "backlog": FailureIfRepeated,
         "The server is overloaded and is prioritizing exchanges that are already in progress. New \
-         clients will retransmit, and will be answered when the load drops.";
+         clients will be answered when the load drops.";
+    /// A deferred DHCPDISCOVER or Solicit was made unnecessary by a newer message of its client.
+    Superseded => "superseded": Routine,
+        "While this message was deferred, the client sent a newer one, which is processed instead. \
+         No action is needed.";
     /// The message has waited for so long that its client has repeated it.
     TooOld => "too_old": FailureIfRepeated,
         "The message was dropped after more than 3 s in the queue, because the client has probably \

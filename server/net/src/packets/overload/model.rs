@@ -1,10 +1,11 @@
 //! A server in virtual time: one socket and thread per family, and a log with group commit.
 //! Admission is decided by the production code. Clients do not retransmit.
 
-use super::{Admission, CommitWindow, Footprint, Load, Shedding};
-use crate::limits::{BATCH_LEN_MAX, DEFERRED_CHECK_EVERY};
+use super::{Admission, Candidate, CommitWindow, Footprint, Load, Sender, Shedding};
+use crate::limits::{BATCH_LEN_MAX, DEFERRED_CHECK_EVERY, DISCOVER_AGE_MAX};
 use server_link::Queue;
 use std::collections::VecDeque;
+use std::hash::RandomState;
 use std::ops::Range;
 use std::time::{Duration, Instant};
 
@@ -55,7 +56,11 @@ pub(super) const LAN: Model = Model {
 #[derive(Debug)]
 pub(super) struct Served {
     pub(super) lost: usize,
+    /// The exchanges that were completed while the source was active.
     pub(super) per_milli: f64,
+    /// The time at which the last exchange was completed.
+    pub(super) ended_at: usize,
+    /// Of the exchanges that were completed while the source was active.
     pub(super) p99: usize,
 }
 
@@ -63,6 +68,7 @@ pub(super) struct Served {
 struct Message {
     kind: Kind,
     source: usize,
+    client: u64,
     began_at: usize,
     arrives_at: usize,
 }
@@ -70,6 +76,25 @@ struct Message {
 impl Footprint for Message {
     fn footprint(&self) -> usize {
         400
+    }
+}
+
+impl Candidate for Message {
+    type Kept = Message;
+
+    fn is_search(&self) -> bool {
+        self.kind != Kind::Request
+    }
+
+    /// Each source is a relay agent. Its clients have a line each, except those of a flood.
+    fn sender(&self, _: &RandomState) -> Option<Sender> {
+        let spread = |number: u64| number.wrapping_mul(0x9e37_79b9_7f4a_7c15);
+        let line = if self.kind == Kind::Flood { 0 } else { spread(self.client) };
+        Some(Sender { source: spread(self.source as u64), line, client: self.client })
+    }
+
+    fn keep(&self) -> Message {
+        *self
     }
 }
 
@@ -90,7 +115,7 @@ struct Log {
 }
 
 impl Log {
-    fn step(&mut self, model: &Model, now: Now, latencies: &mut [Vec<usize>]) {
+    fn step(&mut self, model: &Model, now: Now, times: &mut [Vec<Range<usize>>]) {
         if now.millis >= self.busy_until {
             let len = self.waiting.len().min(ENTRY_LEN_MAX);
             self.busy_until = now.millis + len.div_ceil(PEAK);
@@ -103,7 +128,7 @@ impl Log {
             self.replicating.pop_front_if(|(.., due)| *due <= now.millis)
         {
             self.window.committed(1, at, now.instant);
-            latencies[message.source].push(now.millis - message.began_at);
+            times[message.source].push(message.began_at..now.millis);
         }
     }
 }
@@ -119,7 +144,8 @@ struct Thread {
 impl Thread {
     fn new(now: Instant) -> Thread {
         let (socket, requests, busy_until_micros) = Default::default();
-        Thread { admission: Admission::new(now), socket, requests, busy_until_micros }
+        let admission = Admission::new(DISCOVER_AGE_MAX, RandomState::new(), now);
+        Thread { admission, socket, requests, busy_until_micros }
     }
 
     fn step(&mut self, model: &Model, log: &mut Log, now: Now) {
@@ -153,9 +179,8 @@ impl Thread {
     fn serve_batch(&mut self, model: &Model, log: &mut Log, now: Now) -> usize {
         let (mut batch, socket) = self.receive(now);
         let (received, pending) = (batch.len(), log.waiting.len() + log.replicating.len());
-        let load = Load { socket, pending, room: log.window.room(now.instant) };
-        let copy_search = |it: &Message| (it.kind != Kind::Request).then_some(*it);
-        let released = self.admission.schedule(&mut batch, copy_search, load, now.instant);
+        let load = Load { socket, pending, room: log.window.room(now.instant), ..Load::default() };
+        let released = self.admission.schedule(&mut batch, |message| *message, load, now.instant);
         batch.retain(|_| load.shedding() == Shedding::Nothing);
         let dropped = received - batch.len() + released.shed.len() + released.discarded;
         batch.extend(released.admitted.iter().map(|it| it.message));
@@ -184,32 +209,36 @@ impl Model {
     pub(super) fn run<const N: usize>(&self, sources: [Source; N]) -> [Served; N] {
         let (start, mut log) = (Instant::now(), Log::default());
         let mut threads = [start; 2].map(Thread::new);
-        let mut latencies = vec![Vec::new(); N];
+        let (mut times, mut clients) = (vec![Vec::new(); N], 0..);
         for millis in 0..sources.iter().map(|it| it.during.end + 8_000).max().unwrap_or(0) {
             let now = Now { millis, instant: start + Duration::from_millis(millis as u64) };
             // The sources take turns in arriving last, which is an advantage.
             for source in (0..N).map(|number| (number + millis) % N) {
                 let Source { kind, thread, per_milli, ref during } = sources[source];
-                let message = Message { kind, source, began_at: millis, arrives_at: millis };
+                let message =
+                    |client| Message { kind, source, client, began_at: millis, arrives_at: millis };
                 if during.contains(&millis) {
-                    threads[thread].socket.extend(std::iter::repeat_n(message, per_milli));
+                    threads[thread].socket.extend(clients.by_ref().take(per_milli).map(message));
                 }
             }
             threads.iter_mut().for_each(|thread| thread.step(self, &mut log, now));
             if !self.log_stall.contains(&millis) {
-                log.step(self, now, &mut latencies);
+                log.step(self, now, &mut times);
             }
         }
-        std::array::from_fn(|source| Served::new(&sources[source], &mut latencies[source]))
+        std::array::from_fn(|source| Served::new(&sources[source], &times[source]))
     }
 }
 
 impl Served {
-    fn new(source: &Source, latencies: &mut [usize]) -> Served {
+    fn new(source: &Source, times: &[Range<usize>]) -> Served {
+        let timely = times.iter().filter(|time| time.end <= source.during.end);
+        let mut latencies: Vec<usize> = timely.map(Range::len).collect();
         latencies.sort_unstable();
         Served {
-            lost: source.per_milli * source.during.len() - latencies.len(),
+            lost: source.per_milli * source.during.len() - times.len(),
             per_milli: latencies.len() as f64 / source.during.len() as f64,
+            ended_at: times.last().map_or(0, |time| time.end),
             p99: latencies.get(latencies.len() * 99 / 100).copied().unwrap_or(0),
         }
     }

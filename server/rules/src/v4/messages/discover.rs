@@ -72,7 +72,7 @@ pub(super) fn discover<'m, V: LedgerView>(
         return Ok(Intent::Probe(probe));
     }
     let lease_seconds = offered_seconds(request, &parameters, address, context);
-    if commits_at_once(message, &parameters, context) {
+    if !request.is_overdue && commits_at_once(message, &parameters, context) {
         let relay = request.relay;
         let grant = Grant {
             state: RequestState::Init,

@@ -25,6 +25,7 @@ pub(super) fn solicit<'m, V: LedgerView>(
     // [V-17] Another member, which answers because nobody else did, would commit second leases.
     let commits_at_once = request.link.named.clients.rapid_commit
         && request.message.options.has(OptionCode::RAPID_COMMIT)
+        && !request.parsed.is_overdue
         && bucket_owner(&request, context) == Some(context.me.id);
     let plan = assign_all(request, ias, context, offers)?;
     match commits_at_once && plan.grants().next().is_some() {
