@@ -98,7 +98,8 @@ impl World {
         host.radius = Some(Box::new(RadiusRecord {
             hardware,
             circuit_id: Default::default(),
-            session_seconds: self.draws.one_in(4).then(|| 5 + self.draws.below(20) as u32),
+            // The check of service expects a renewal to last for half the lease time.
+            session_seconds: self.draws.one_in(4).then_some(self.lease_seconds * 3 / 4),
             class_attributes: Box::default(),
             ignored: Box::default(),
         }));
