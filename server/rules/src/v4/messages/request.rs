@@ -52,6 +52,7 @@ const BLOCKED: &str = "the client is blocked";
 const RADIUS_REJECTED: &str = "RADIUS has rejected the client";
 const HELD_BY_ANOTHER: &str = "another client has the address";
 const OTHER_LINE: &str = "the address belongs to another subscriber line";
+const NOT_PROBED: &str = "the previous client may still use the address";
 const GONE: &str = "the server of the offer does not answer";
 const OFFER_OVER: &str = "the offer has run out";
 
@@ -357,6 +358,12 @@ fn verify<'m, V: LedgerView>(
         }
         // [H-44] There is no record of the client, but another server may have one.
         return Err(DropReason::UnknownClient);
+    } else if binding.is_none()
+        && state == RequestState::InitReboot
+        && context.globals().was_vacated(address)
+    {
+        // [AV-W1] A clone has the old machine's lease file. Its DHCPDISCOVER will cause the probe.
+        return refuse(NOT_PROBED, context, nak);
     }
     if reservation.is_none() && is_infrastructure(address, binding, request, context) {
         return refuse(NOT_FOR_CLIENTS, context, nak);

@@ -59,6 +59,24 @@ fn the_next_device_on_a_reserved_port_gets_a_deleted_address_after_a_probe() {
     assert!(matches!(seen, Seen::Probed(probe) if probe.address.ip == reserved));
 }
 
+// proves [AV-W1]
+#[test]
+fn a_clone_cannot_skip_the_probe_of_a_deleted_address() {
+    let (mut fixture, reserved) = (fixture(), ip("10.0.0.202"));
+    let port = b"\x01\x06port-7";
+    fixture.serve(&Ask::selecting(1, OUR_ID, reserved).relay(port)).expect("a DHCPACK");
+    let cltt = replication_ledger::PastTime::at(fixture.now);
+    fixture.commit(1, Command::DeleteLease { address: at(reserved), client: client(1), cltt });
+    fixture.settle();
+    fixture.commit(1, Command::Free { addresses: vec![at(reserved)] });
+    let reboot = Ask::init_reboot(2, reserved).relay(port);
+    let answer = |fixture: &mut Fixture| fixture.serve(&reboot).map(|reply| reply.header.yiaddr);
+    assert_eq!(answer(&mut fixture), Ok(Ipv4Addr::UNSPECIFIED), "a DHCPNAK");
+    fixture.pass(2 * 3600);
+    fixture.settle();
+    assert_eq!(answer(&mut fixture), Ok(reserved));
+}
+
 /// Lets client 1 get the address of a port, and then one of the pool at another port.
 fn moved() -> (Fixture, Ipv4Addr, Ipv4Addr) {
     let (mut fixture, old) = (fixture(), ip("10.0.0.202"));
