@@ -22,7 +22,7 @@ const OMAPI: &str = "dhcpd stores the hosts, groups and subclasses that were cre
 const EVENT: &str = "Leasehold does not run statements or programs while it answers a client. To \
     run a program whenever a lease starts, is released or expires, use `leasehold lease watch \
     --exec PROGRAM --cursor FILE`. The program reads each event as JSON from standard input. \
-    Unlike `on commit`, it does not run for renewals.";
+    Unlike `on commit`, it does not run for plain renewals.";
 const PROGRAM: &str = "This statement is not supported. To set options for specific clients, use \
     a [[class]].";
 pub(super) const LOG_MESSAGE: &str = "Leasehold does not write custom log messages. Replies to \

@@ -59,7 +59,8 @@ pub(super) const RULES: &[Rule] = &[
     missing(
         "libdhcp_run_script",
         "To run the script for lease events, use `leasehold lease watch --exec PROGRAM --style \
-         kea --cursor FILE`. Renewals do not run the script.",
+         kea --cursor FILE`. A renewal runs the script only if \
+         the hostname or the line has changed.",
     ),
     missing(
         "libdhcp_user_chk",
