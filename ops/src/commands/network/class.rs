@@ -162,9 +162,19 @@ fn parse_limit(text: &str) -> Result<Keys> {
     settings.collect()
 }
 
+/// Formats a limit as `--limit` takes it.
+fn format_limit(limit: &Keys) -> String {
+    let settings = limit.iter().map(|(name, value)| match value.as_str() {
+        Some(text) => format!("{name}={text}"),
+        None => format!("{name}={value}"),
+    });
+    settings.collect::<Vec<_>>().join(",")
+}
+
 impl Row for ClassEntry {
-    const COLUMNS: &'static [&'static str] = &["name", "match", "ignore", "addresses", "options"];
-    const RARE: &'static [&'static str] = &["ignore", "addresses", "options"];
+    const COLUMNS: &'static [&'static str] =
+        &["name", "match", "ignore", "addresses", "options", "limit"];
+    const RARE: &'static [&'static str] = &["ignore", "addresses", "options", "limit"];
 
     fn cells(&self) -> Vec<String> {
         vec![
@@ -178,6 +188,7 @@ impl Row for ClassEntry {
                 .map(String::as_str)
                 .collect::<Vec<_>>()
                 .join(" "),
+            format_limit(&self.limit),
         ]
     }
 }
