@@ -12,17 +12,18 @@
 //! Each mark costs a sync, and each marked address is one fewer to serve from after a crash. So a
 //! mark is a *window* of the next free addresses, and old windows are dropped. Each write replaces
 //! all marks. It has the windows, and every address whose proposal is not decided.
+//!
+//! With thousands of small pools, some window is used up by nearly every proposal. So a write also
+//! adds the next window of each pool that was used since the last write.
+
+mod windows;
 
 use replication_ledger::{Command, KeyRange, Layout, LeaseKey, LedgerView, MemberId};
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet};
+use windows::{Opening, Windows};
 
-/// The windows of a pool have at most one in so many of the member's free addresses there. A new
-/// window has half as many.
-const FREE_PER_MARKED: u64 = 8;
-/// The most addresses of a window, free or not.
-const WINDOW_LEN_MAX: u64 = 1 << 14;
-/// The most windows of all pools.
-const WINDOWS_MAX: usize = 256;
+/// The maximum number of pools with windows. It limits the size of a write.
+const POOLS_MAX: usize = 16_384;
 
 /// The addresses from which a member may have proposed promises.
 #[derive(Clone, Debug)]
@@ -30,8 +31,10 @@ pub struct Marks {
     me: MemberId,
     /// The marks that the disk had when the process started.
     barred: Vec<KeyRange>,
-    /// Oldest first. Each is in every write from its first one on.
-    windows: VecDeque<Window>,
+    /// The windows of each pool. Each is in every write from its first one until it is dropped.
+    pools: BTreeMap<KeyRange, Windows>,
+    /// The newest proposed address of each pool that was used since the last write.
+    used: BTreeMap<KeyRange, LeaseKey>,
     /// The free addresses of each proposal without an outcome.
     undecided: BTreeMap<Undecided, Vec<LeaseKey>>,
     /// The number of the newest proposal. A write has that of its proposal.
@@ -40,12 +43,6 @@ pub struct Marks {
     durable: u64,
     /// The number of the newest proposal before the last return.
     returned: u64,
-}
-
-#[derive(Clone, Copy, Debug)]
-struct Window {
-    range: KeyRange,
-    first_write: u64,
 }
 
 /// Identifies a proposal of free addresses until [`Marks::decided`].
@@ -65,8 +62,8 @@ pub struct Marking {
 impl Marks {
     /// Creates the marks from those that the disk holds.
     pub fn load(me: MemberId, barred: Vec<KeyRange>) -> Marks {
-        let (windows, undecided) = (VecDeque::new(), BTreeMap::new());
-        Marks { me, barred, windows, undecided, number: 0, durable: 0, returned: 0 }
+        let (pools, used, undecided) = Default::default();
+        Marks { me, barred, pools, used, undecided, number: 0, durable: 0, returned: 0 }
     }
 
     /// Marks the free addresses that these commands promise. Returns `None` if there are none.
@@ -77,53 +74,50 @@ impl Marks {
             return None;
         }
         self.number += 1;
-        let (mut must_write, mut opened) = (false, BTreeSet::new());
+        let (mut must_write, mut opened, mut used) = (false, BTreeSet::new(), Vec::new());
         for address in &free {
-            let window = self.windows.iter().rev().find(|it| it.range.contains(*address));
-            must_write |= window.is_none_or(|window| window.first_write > self.durable);
-            if window.is_none()
-                && let Some(pool) = Layout::of(view).pool_of(*address)
-                // Addresses that are drawn at random would each push out the window before.
-                && opened.insert(pool)
-            {
-                self.open_window(*address, pool, view);
+            let Some(pool) = Layout::of(view).pool_of(*address) else {
+                must_write = true;
+                continue;
+            };
+            let opening = Opening { me: self.me, pool, view, write: self.number };
+            let windows = self.pools.entry(pool).or_default();
+            let first_write = windows.first_write_with(*address);
+            must_write |= first_write.is_none_or(|write| write > self.durable);
+            // Addresses that are drawn at random would each push out the window before.
+            if first_write.is_none() && opened.insert(pool) {
+                windows.open(*address, &opening);
             }
+            used.push((pool, *address));
         }
+        if must_write {
+            self.prepare_write(&opened, view);
+        }
+        self.used.extend(used);
         let proposal = Undecided(self.number);
         self.undecided.insert(proposal, free);
         Some(Marking { proposal, write: must_write.then(|| self.all()) })
     }
 
-    /// Adds a window that begins with this address, and drops those that are too many then.
-    fn open_window(&mut self, address: LeaseKey, pool: KeyRange, view: &impl LedgerView) {
-        let free_in = |range| view.free_count(self.me, range);
-        let marked_max = free_in(pool) / FREE_PER_MARKED;
-        let rest = pool.part(address.ip, pool.last);
-        let len_max = rest.size().min(WINDOW_LEN_MAX);
-        // The length is at most that of `rest`, so the sum fits.
-        let first =
-            |len: u64| rest.part(address.ip, (u32::from(address.ip) + (len - 1) as u32).into());
-        let mut len = (marked_max / 2).clamp(1, len_max);
-        while len < len_max && free_in(first((2 * len).min(len_max))) <= marked_max / 2 {
-            len = (2 * len).min(len_max);
-        }
-        let mut marked = free_in(first(len));
-        let mut kept = VecDeque::from([Window { range: first(len), first_write: self.number }]);
-        for window in self.windows.iter().rev().take(WINDOWS_MAX - 1) {
-            let free = window.range.intersection(&pool).map(free_in);
-            marked += free.unwrap_or(0);
-            // A window that is used up would bar its addresses once they are free again.
-            if free.is_none_or(|free| free > 0 && marked <= marked_max) {
-                kept.push_front(*window);
+    /// Adds the windows that will be needed soon, and drops those of pools that have changed.
+    fn prepare_write(&mut self, opened: &BTreeSet<KeyRange>, view: &impl LedgerView) {
+        for (pool, last) in std::mem::take(&mut self.used) {
+            if let Some(windows) = self.pools.get_mut(&pool).filter(|_| !opened.contains(&pool)) {
+                windows.open_next(last, &Opening { me: self.me, pool, view, write: self.number });
             }
         }
-        self.windows = kept;
+        let exists =
+            |pool: &KeyRange| Layout::of(view).pool_of(pool.first_address()) == Some(*pool);
+        self.pools.retain(|pool, windows| !windows.is_empty() && exists(pool));
+        if self.pools.len() > POOLS_MAX {
+            self.pools.retain(|pool, _| opened.contains(pool));
+        }
     }
 
     /// Returns all marks, ascending and apart from each other.
     fn all(&self) -> Vec<KeyRange> {
         let undecided = self.undecided.values().flatten().map(|it| KeyRange::one(*it));
-        let windows = self.windows.iter().map(|window| window.range);
+        let windows = self.pools.values().flat_map(Windows::ranges);
         KeyRange::union(self.barred.iter().copied().chain(windows).chain(undecided).collect())
     }
 

@@ -61,14 +61,19 @@ impl Cluster {
     }
 
     fn command_in(&mut self, member: MemberId, session: Session, command: Command) -> Outcome {
+        let outcome = self.apply_unchecked(member, session, command);
+        assert!(invariants::addresses_sum(&self.table), "pools do not sum at {}", self.index);
+        assert_eq!(invariants::prefixes_are_apart(&self.table), Ok(()));
+        outcome
+    }
+
+    /// Applies a command without checking the invariants, which reads the whole table.
+    fn apply_unchecked(&mut self, member: MemberId, session: Session, command: Command) -> Outcome {
         self.index += 1;
         let log_time = LogTime::of(time(self.now));
         let proposal = Proposal { member, session, sequence: self.index, commands: vec![command] };
         let batch = Batch { log_time, proposals: vec![proposal] };
-        let mut outcomes = apply(&mut self.table, self.index, batch);
-        assert!(invariants::addresses_sum(&self.table), "pools do not sum at {}", self.index);
-        assert_eq!(invariants::prefixes_are_apart(&self.table), Ok(()));
-        outcomes.remove(0).remove(0)
+        apply(&mut self.table, self.index, batch).remove(0).remove(0)
     }
 
     fn done(&mut self, sender: MemberId, command: Command) {

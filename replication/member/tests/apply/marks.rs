@@ -1,6 +1,7 @@
 //! Tests of the marks from which a member may have proposed promises.
 
 use super::*;
+use replication_ledger::{AddressRange, stable_hash_64};
 use replication_member::{Marks, Undecided};
 
 /// Server A with half of a pool of 250 addresses, and the marks on its disk.
@@ -82,4 +83,48 @@ fn marks_from_before_a_crash_stay_until_the_member_has_returned() {
     server.marks.returned();
     assert_eq!(server.marks.barred_ranges(), []);
     assert!(!server.marks.written(second.proposal), "the marks may be deleted by now");
+}
+
+// proves [AV-Q8]
+#[test]
+fn one_write_serves_many_pools() {
+    const POOLS: usize = 500;
+    let mut cluster = Cluster::new();
+    let pools = (0..POOLS).map(|number| {
+        let [high, low] = (number as u16).to_be_bytes();
+        AddressRange { first: [10, high, low, 1].into(), last: [10, high, low, 250].into() }
+    });
+    let prefix = Prefix { address: [10, 0, 0, 0].into(), len: 8 };
+    let subnet = Subnet { pools: pools.collect(), ..Subnet::new(prefix) };
+    let pools: Vec<KeyRange> = subnet.pools.iter().copied().map(KeyRange::global).collect();
+    let settings = Box::new(Settings { subnets: vec![subnet], ..Settings::default() });
+    let replaces_revision = cluster.table.globals().settings.revision;
+    cluster.done(A, Command::Configure { replaces_revision, settings });
+    cluster.settle(&[A, B]);
+    for _ in 0..8 {
+        for grant in plan_grants(&cluster.table, &[]) {
+            cluster.apply_unchecked(W, Session(1), grant);
+        }
+    }
+    let mut server =
+        Server { cluster, marks: Marks::load(A, Vec::new()), on_disk: Vec::new(), writes: 0 };
+
+    let serve = |server: &mut Server, client: usize| {
+        let pool = pools[stable_hash_64(client.to_be_bytes()) as usize % POOLS];
+        let address =
+            server.cluster.table.next_free(A, pool).expect("A has addresses in each pool");
+        let (proposal, command) = server.propose(address);
+        assert!(is_bound(server.cluster.apply_unchecked(A, Session(1), command)));
+        server.marks.decided(proposal);
+    };
+    // The first client of each pool needs a write.
+    (0..6 * POOLS).for_each(|client| serve(&mut server, client));
+    server.writes = 0;
+    (6 * POOLS..12 * POOLS).for_each(|client| serve(&mut server, client));
+    assert!(server.writes <= 30, "{} writes for 3,000 clients", server.writes);
+    for pool in &pools {
+        let free_in = |range| server.cluster.table.free_count(A, range);
+        let marked = server.on_disk.iter().filter_map(|range| range.intersection(pool));
+        assert!(marked.map(free_in).sum::<u64>() <= free_in(*pool) / 8 + 1, "{pool:?}");
+    }
 }
