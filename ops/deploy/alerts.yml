@@ -489,6 +489,98 @@ groups:
           page: docs/operate/monitoring.md#leaseholdduidschange
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdduidschange
 
+  - name: leasehold-radius
+    rules:
+      - alert: LeaseholdRadiusUnavailable
+        expr: max by (cluster) (leasehold_problems{kind="radius_unavailable"}) > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "A server cannot authorize new subscribers with RADIUS"
+          action: "Run `leasehold status` to see whether the RADIUS servers, the secret or the quorum is the cause."
+          description: "New subscribers get no address from that server, or only 5-minute leases. Known subscribers are still served."
+          page: docs/operate/monitoring.md#leaseholdradiusunavailable
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdradiusunavailable
+      - alert: LeaseholdRadiusServerDown
+        expr: max by (cluster) (leasehold_problems{kind="radius_server"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A RADIUS server is not replying"
+          action: "Run `leasehold status` to identify the RADIUS server, and check that it is running and reachable."
+          description: "An access or accounting server is down. Requests go to the other servers, if there are any."
+          page: docs/operate/monitoring.md#leaseholdradiusserverdown
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdradiusserverdown
+      - alert: LeaseholdRadiusSignature
+        expr: max by (cluster) (leasehold_problems{kind="radius_signature"}) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The replies of a RADIUS server have a wrong or missing signature"
+          action: "Run `leasehold status`. Correct the shared secret, or make the RADIUS server send Message-Authenticator."
+          description: "The replies are discarded, because they could be forged."
+          page: docs/operate/monitoring.md#leaseholdradiussignature
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdradiussignature
+      - alert: LeaseholdRadiusRejectsMany
+        expr: max by (cluster) (leasehold_problems{kind="radius_rejects"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "A RADIUS server rejects an unusual share of the known subscribers"
+          action: "Check the RADIUS server's subscriber database and log."
+          description: "Known subscribers are not blocked while this lasts. New subscribers that the server rejects get no address."
+          page: docs/operate/monitoring.md#leaseholdradiusrejectsmany
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdradiusrejectsmany
+      - alert: LeaseholdRadiusQueueFull
+        expr: max by (cluster) (leasehold_problems{kind="radius_queue"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "More new clients are waiting for RADIUS than the queue can hold"
+          action: "Check the response time of the RADIUS servers, and run `leasehold why` to look for a flood of invented clients."
+          description: "Some new clients must retransmit before they are authorized. Known subscribers are not delayed."
+          page: docs/operate/monitoring.md#leaseholdradiusqueuefull
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdradiusqueuefull
+      - alert: LeaseholdRadiusReplyIncomplete
+        expr: max by (cluster) (leasehold_problems{kind="radius_incomplete"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Some subscribers do not get the address or pool that RADIUS assigns"
+          action: "Run `leasehold status` to see an example, and correct the RADIUS database or the configuration."
+          description: "An address or pool name in an Access-Accept cannot be used, so the subscriber is served from the ordinary pools."
+          page: docs/operate/monitoring.md#leaseholdradiusreplyincomplete
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdradiusreplyincomplete
+      - alert: LeaseholdRadiusAccountingDelayed
+        expr: max by (cluster) (leasehold_problems{kind="radius_accounting"}) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "RADIUS accounting records are delayed"
+          action: "Run `leasehold status`, and check that the accounting servers reply and that the cluster has a quorum."
+          description: "The records stay queued for as long as lease events are kept. DHCP service is not affected."
+          page: docs/operate/monitoring.md#leaseholdradiusaccountingdelayed
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdradiusaccountingdelayed
+      - alert: LeaseholdRadiusAccountingLost
+        expr: max by (cluster) (leasehold_problems{kind="radius_accounting_loss"}) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "RADIUS accounting records were lost in the last 24 hours"
+          action: "Check the accounting servers. `leasehold lease history` shows who had an address."
+          description: "Some sessions lack their Start or Stop record. DHCP service is not affected."
+          page: docs/operate/monitoring.md#leaseholdradiusaccountinglost
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdradiusaccountinglost
+      - alert: LeaseholdRadiusNoWitness
+        expr: max by (cluster) (leasehold_problems{kind="radius_no_witness"}) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "RADIUS authorization has no failover in a cluster of two members"
+          action: "Add a third member, such as a witness."
+          description: "If one member fails, the other has no quorum, and cannot authorize new subscribers."
+          page: docs/operate/monitoring.md#leaseholdradiusnowitness
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdradiusnowitness
+
   # Hourly samples keep a one-week query affordable with thousands of subnets.
   - name: leasehold-forecast
     interval: 1h

@@ -58,6 +58,7 @@ mod packets;
 mod prefix_delegation;
 mod proxy;
 mod query_times;
+mod radius;
 mod radius_accounting;
 mod readme;
 mod reconciliation;

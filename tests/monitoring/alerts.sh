@@ -5,6 +5,7 @@
 # LeaseholdPartnerMayServe needs a pair: outage_test.yml has its rule, and the suite `cluster` its gauge.
 # LeaseholdAddressesHeld has its rule in utilization_test.yml, and tests/status checks its gauges.
 # LeaseholdBackupNeverSucceeded needs systemd: backup_test.yml has its rule, and tests/packages/units.sh its gauge.
+# The RADIUS alerts have their rules in radius_test.yml, and the suite `cluster` checks their gauge.
 #
 # Usage: alerts.sh
 # A pair with a witness, clients, an access concentrator and Prometheus run in network namespaces.

@@ -128,6 +128,15 @@ const IN_STATUS: &[(&str, &str)] = &[
     ("admin_refusals", "AdminCallsRefused"),
     ("missing_family", "FamilyMissing"),
     ("duid_changes", "DuidsChange"),
+    ("radius_unavailable", "RadiusUnavailable"),
+    ("radius_server", "RadiusServerDown"),
+    ("radius_signature", "RadiusSignature"),
+    ("radius_rejects", "RadiusRejectsMany"),
+    ("radius_queue", "RadiusQueueFull"),
+    ("radius_incomplete", "RadiusReplyIncomplete"),
+    ("radius_accounting", "RadiusAccountingDelayed"),
+    ("radius_accounting_loss", "RadiusAccountingLost"),
+    ("radius_no_witness", "RadiusNoWitness"),
 ];
 
 fn check_status(rules: &str, kinds: &str) -> Result<()> {

@@ -12,6 +12,7 @@ const TABLE: &str = "server/rules/src/why/drop_reason.rs";
 const ENUMS: &[(&str, &str)] = &[
     (TABLE, "SilentReason"),
     ("server/rules/src/why/unused_reservation.rs", "UnusedReservation"),
+    ("server/rules/src/why/radius_note.rs", "RadiusNote"),
     ("server/rules/src/leasequery/udp/authentication.rs", "AuthenticationFault"),
     ("server/wire/src/error.rs", "DecodeReason"),
     ("server/wire/src/v6/error.rs", "DecodeReason"),

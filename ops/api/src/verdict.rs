@@ -150,12 +150,32 @@ open_enum! {
         DuidChanges = "duid_changes",
         /// An admin certificate does not cover the name or address of its member.
         CertificateAddress = "certificate_address",
+        /// A RADIUS server is down, but another one replies.
+        RadiusServer = "radius_server",
+        /// A server cannot authorize new subscribers.
+        RadiusUnavailable = "radius_unavailable",
+        /// The replies of a RADIUS server have a wrong or missing signature.
+        RadiusSignature = "radius_signature",
+        /// A RADIUS server rejects an unusual share of the known subscribers.
+        RadiusRejects = "radius_rejects",
+        /// Too many clients are waiting for RADIUS.
+        RadiusQueue = "radius_queue",
+        /// Addresses or pool names of Access-Accepts could not be used.
+        RadiusIncomplete = "radius_incomplete",
+        /// RADIUS accounting records are delayed.
+        RadiusAccounting = "radius_accounting",
+        /// RADIUS accounting records were lost.
+        RadiusAccountingLoss = "radius_accounting_loss",
+        /// A cluster of two members cannot authorize new subscribers if one fails.
+        RadiusNoWitness = "radius_no_witness",
+        /// It is unknown whether a server reaches RADIUS.
+        RadiusUnknown = "radius_unknown",
     }
 }
 
 impl ProblemKind {
     /// All kinds that this release knows.
-    pub const ALL: [ProblemKind; 36] = [
+    pub const ALL: [ProblemKind; 46] = [
         ProblemKind::NoCluster,
         ProblemKind::Isolated,
         ProblemKind::Silent,
@@ -192,5 +212,15 @@ impl ProblemKind {
         ProblemKind::MemberReplaced,
         ProblemKind::DuidChanges,
         ProblemKind::CertificateAddress,
+        ProblemKind::RadiusServer,
+        ProblemKind::RadiusUnavailable,
+        ProblemKind::RadiusSignature,
+        ProblemKind::RadiusRejects,
+        ProblemKind::RadiusQueue,
+        ProblemKind::RadiusIncomplete,
+        ProblemKind::RadiusAccounting,
+        ProblemKind::RadiusAccountingLoss,
+        ProblemKind::RadiusNoWitness,
+        ProblemKind::RadiusUnknown,
     ];
 }

@@ -70,6 +70,24 @@ pub struct ClientExchange {
     /// the client was denied an address for this reason.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wait: Option<Wait>,
+    /// The client's current RADIUS state. Present only in a client's most recent entry from each
+    /// server, and only if RADIUS authorizes the client.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub radius: Option<RadiusClient>,
+}
+
+/// The RADIUS state of a client.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct RadiusClient {
+    /// The User-Name that identifies the client to RADIUS.
+    pub user_name: String,
+    /// The name of the host that stores the client's Access-Accept; null if there is none.
+    pub host: Option<String>,
+    /// True if the host is blocked, because RADIUS has rejected the client since.
+    pub blocked: bool,
+    /// The addresses and pool names in the Access-Accept that could not be used, each with the
+    /// reason.
+    pub ignored: Vec<String>,
 }
 
 /// A server that was queried for the client's recent messages.

@@ -1,7 +1,7 @@
 //! The JSON shapes of `/v1/why6`.
 
 use crate::waits::Wait;
-use crate::why::{AskedServer, ClientExchange};
+use crate::why::{AskedServer, ClientExchange, RadiusClient};
 use serde::{Deserialize, Serialize};
 use std::net::Ipv6Addr;
 use utoipa::ToSchema;
@@ -79,6 +79,10 @@ pub struct ClientExchange6 {
     /// Present only if the client was denied a lease for this reason.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wait: Option<Wait>,
+    /// The client's current RADIUS state. Present only in a client's most recent entry from each
+    /// server, and only if RADIUS authorizes the client.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub radius: Option<RadiusClient>,
 }
 
 /// Converts the fields that both families have. The DUID is the client identifier, and addresses
@@ -103,5 +107,5 @@ macro_rules! without_addresses {
 
 without_addresses! {
     seconds_ago count member mac circuit_id remote_id subscriber_id vpn subnet classes message reply
-    reason advice wait
+    reason advice wait radius
 }

@@ -36,6 +36,11 @@ pub const UNSERVED: &[&str] = &[
     "not_for_class",
     "not_known",
     "prefixes_overlap",
+    "radius_no_quorum",
+    "radius_no_user_name",
+    "radius_pending",
+    "radius_rejected",
+    "radius_unreachable",
     "remote_id_limit",
     "unseen_promises",
 ];

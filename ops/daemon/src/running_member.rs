@@ -21,7 +21,7 @@ use tokio::runtime::Handle;
 #[derive(Clone)]
 pub(crate) struct RunningMember {
     pub(crate) member: ProductionMember,
-    runtime: Handle,
+    pub(crate) runtime: Handle,
     certificate: AdminCertificateRenewal,
 }
 

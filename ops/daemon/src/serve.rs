@@ -23,8 +23,10 @@ use crate::http::state::Api;
 use crate::http::{kea, local_socket};
 use crate::metrics::member_gauges::MemberGauges;
 use crate::metrics::pool_gauges::PoolGauges;
+use crate::metrics::radius_gauges::RadiusGauges;
 use crate::metrics::{self, Counted};
 use crate::monitor::coverage::CoverageWatch;
+use crate::monitor::radius::Radius;
 use crate::monitor::readings::Meter;
 use crate::monitor::{Monitor, Sources};
 use crate::process::audit_hook::AuditHook;
@@ -154,6 +156,10 @@ pub async fn serve(
         records: Arc::clone(&records),
         shared: Arc::clone(&shared),
         certificates: certificates.clone(),
+        radius: Radius {
+            access: Arc::clone(&radius_access),
+            accounting: Arc::clone(&radius_accounting),
+        },
         rejoin: Rejoin::new(config.data_dir.clone(), config.written_id),
         bootstrap: bootstrap.as_ref().map(|bootstrap| Arc::clone(&bootstrap.state)),
     };
@@ -186,6 +192,7 @@ pub async fn serve(
         monitor: Arc::clone(&monitor),
         pools: PoolGauges::default(),
         members: MemberGauges::default(),
+        radius: RadiusGauges::default(),
         reconfigurer: packets.as_ref().map(|it| it.reconfigurer()).unwrap_or_default(),
         network: Arc::default(),
         callers: Arc::clone(&callers),

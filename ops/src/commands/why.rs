@@ -6,10 +6,10 @@ use super::family::{Family, FamilyArgument, Ipv6Items};
 use super::pages::Page;
 use super::wait;
 use crate::client::{AdminClient, AdminTarget};
-use crate::terminal::output::{Listing, Output, OutputFormat, Row};
+use crate::terminal::output::{Listing, Output, OutputFormat, Row, printable};
 use anyhow::Result;
 use clap::Args;
-use ops_api::why::{AskedServer, ClientExchange, WHY_PATH, Why};
+use ops_api::why::{AskedServer, ClientExchange, RadiusClient, WHY_PATH, Why};
 use ops_api::why6::{ClientExchange6, WHY6_PATH, Why6};
 use ops_config::value::display_duration;
 use search::{ClientArguments, Search};
@@ -163,6 +163,9 @@ fn explain<E: Explained>(
             rows.iter().flat_map(|row| &row.0.wait).map(wait::text).collect();
         waits.dedup();
         waits.iter().try_for_each(|wait| writeln!(out, "{wait}"))?;
+        if let Some(radius) = rows.iter().find_map(|row| row.0.radius.as_ref()) {
+            explain_radius(radius, out)?;
+        }
         writeln!(out)?;
     }
     let mut explained: Vec<&str> = Vec::new();
@@ -175,6 +178,16 @@ fn explain<E: Explained>(
         }
     }
     Ok(())
+}
+
+fn explain_radius(radius: &RadiusClient, out: &mut impl Write) -> io::Result<()> {
+    let state = match &radius.host {
+        Some(host) if radius.blocked => format!("rejected, so the host {host} is blocked"),
+        Some(host) => format!("accepted, and stored as the host {host}"),
+        None => "no Access-Accept is stored".to_owned(),
+    };
+    writeln!(out, "RADIUS user {}: {state}", printable(&radius.user_name))?;
+    radius.ignored.iter().try_for_each(|part| writeln!(out, "Not used: {}", printable(part)))
 }
 
 fn nothing_received<E: Explained>(
@@ -372,6 +385,7 @@ mod tests {
             reason: reason.map(str::to_owned),
             advice: reason.map(|reason| format!("What to do about {reason}.")),
             wait: None,
+            radius: None,
         }
     }
 

@@ -146,6 +146,11 @@ impl<W: Write> Listing<W> {
     }
 }
 
+/// Keeps the text of users from controlling the terminal.
+pub(crate) fn printable(text: &str) -> String {
+    text.replace(char::is_control, "\u{fffd}")
+}
+
 fn table_cells<R: Row>(row: &R) -> Vec<String> {
     let mut cells = row.cells();
     for (column, text) in row.for_people() {

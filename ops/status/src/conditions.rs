@@ -137,6 +137,10 @@ pub(crate) fn of(findings: &Findings) -> Vec<Condition<'_>> {
         sign: _,
         second_cluster: _,
         kerberos_library_error: _,
+        // `verdict::radius` and `stop::radius` judge these. They move no clients, because known
+        // subscribers are served without RADIUS, and another server answers a repeated message.
+        radius_access: _,
+        radius_accounting: _,
         // This is counted as capacity.
         withholds_addresses: _,
         // These are not faults of their own.

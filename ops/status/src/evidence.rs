@@ -2,13 +2,14 @@
 
 use crate::capacity::{SupplyUse, UnsharedPool};
 use crate::findings::Findings;
+use crate::radius::{AccessFindings, RadiusFacts};
 use crate::relays::Relay;
 use crate::report::{Abilities, Reports};
 use crate::verdict::conflicts::{self, OpenConflict};
 use crate::verdict::kerberos;
 use ops_api::cluster::{Cluster, Member, MemberMode, MemberRole};
 use ops_api::waits::WaitKind;
-use replication_ledger::{Globals, KerberosFault};
+use replication_ledger::{KerberosFault, LedgerView};
 use std::collections::BTreeMap;
 
 /// Part of [`Evidence::bootstrap`] for a removed member. The playbook matches this text too.
@@ -49,11 +50,13 @@ pub struct LedgerFacts {
     pub(crate) conflicts: Vec<OpenConflict>,
     /// True if leases from before the last recovery are not renewed during its hold-down.
     pub(crate) refuses_known_leases: bool,
+    pub(crate) radius: RadiusFacts,
 }
 
 impl LedgerFacts {
     /// Reads the facts.
-    pub fn of(globals: &Globals) -> LedgerFacts {
+    pub fn of(view: &impl LedgerView) -> LedgerFacts {
+        let globals = view.globals();
         let recovery = globals.assertion.and_then(|assertion| assertion.lossy);
         LedgerFacts {
             has_ipv4: !globals.settings.subnets.is_empty(),
@@ -61,6 +64,7 @@ impl LedgerFacts {
             kerberos: kerberos::faults(globals),
             conflicts: conflicts::open(globals),
             refuses_known_leases: recovery.is_some_and(|recovery| recovery.authority_over),
+            radius: RadiusFacts::of(view),
         }
     }
 }
@@ -85,6 +89,15 @@ impl Evidence {
 
     pub(crate) fn findings_of(&self, id: u64) -> Option<&Findings> {
         self.reports.of(id).latest()
+    }
+
+    pub(crate) fn radius_access_of(&self, id: u64) -> Option<&AccessFindings> {
+        self.findings_of(id)?.radius_access.as_ref()
+    }
+
+    /// Returns whether this server gets valid replies from RADIUS, if that is known.
+    pub(crate) fn reaches_radius(&self, id: u64) -> Option<bool> {
+        self.radius_access_of(id)?.reaches_radius()
     }
 
     /// True during a rebuild, and until a new member has received the list of members.

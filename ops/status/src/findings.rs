@@ -1,6 +1,7 @@
 //! What only one member knows about itself. Members of all releases exchange it as JSON, so fields
 //! may be added, but not renamed.
 
+use crate::radius::{AccessFindings, AccountingFindings};
 use crate::readings::Readings;
 use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
@@ -63,6 +64,12 @@ pub struct Findings {
     /// Its own DNS name, if it cannot find the addresses that its admin certificate should cover.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unresolved_name: Option<String>,
+    /// The state of RADIUS authorization, if it is a server and that is configured.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub radius_access: Option<AccessFindings>,
+    /// The state of RADIUS accounting, if that is configured.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub radius_accounting: Option<AccountingFindings>,
     /// The values of its metrics. Releases before 0.4.0 do not send them.
     pub readings: Option<Readings>,
 }

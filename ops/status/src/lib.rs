@@ -16,6 +16,7 @@ mod evidence;
 pub mod findings;
 pub mod lease_counts;
 pub mod links;
+pub mod radius;
 pub mod readings;
 pub mod recent_clients;
 pub mod relays;

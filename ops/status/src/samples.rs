@@ -4,6 +4,7 @@ use crate::capacity::{Counts, SupplyUse};
 use crate::conditions::Effect;
 use crate::evidence::{Evidence, LedgerFacts};
 use crate::findings::{Findings, IgnoredOffers, UnreachableRelay, UnservedClients};
+use crate::radius::{AccessFindings, RadiusServer, ServerState};
 use crate::readings::Readings;
 use crate::report::{Abilities, Report, Reports};
 use ops_api::cluster::{Cluster, Member, MemberMode, MemberRole};
@@ -51,6 +52,28 @@ impl Evidence {
         self.reports.0.insert(member, Report::Answered(findings));
         self
     }
+}
+
+pub(crate) fn down() -> ServerState {
+    ServerState::Down("no reply".to_owned())
+}
+
+/// Returns the findings of a server that sees its access servers in these states.
+pub(crate) fn radius_findings(states: &[ServerState]) -> Findings {
+    let server = |(host, state): (u8, &ServerState)| RadiusServer {
+        address: ([192, 0, 2, host], 1812).into(),
+        state: state.clone(),
+    };
+    let servers = (30..).zip(states).map(server).collect();
+    let access = AccessFindings { servers, ..AccessFindings::default() };
+    Findings { radius_access: Some(access), ..Findings::default() }
+}
+
+/// Returns a cluster with RADIUS authorization, given what each server sees.
+pub(crate) fn with_radius(roles: &str, views: &[&[ServerState]]) -> Evidence {
+    let mut evidence = healthy(roles);
+    evidence.ledger.radius.has_access = true;
+    (1..).zip(views).fold(evidence, |evidence, (id, view)| evidence.with(id, radius_findings(view)))
 }
 
 pub(crate) fn supply(size: u64, available: u64, held: u64) -> SupplyUse {

@@ -47,8 +47,17 @@ pub struct ServerReport {
     pub address: SocketAddr,
     /// The age of its last valid reply. `None` if there was none yet.
     pub last_reply_age: Option<Duration>,
+    /// True if it has been sent a request since then.
+    pub is_awaited: bool,
     /// If it is down: for how long, and why.
     pub down: Option<(Duration, Fault)>,
+}
+
+impl ServerReport {
+    /// True if it is not down, and its last valid reply is at most this old.
+    pub fn has_replied_within(&self, age_max: Duration) -> bool {
+        self.down.is_none() && self.last_reply_age.is_some_and(|age| age <= age_max)
+    }
 }
 
 /// Logs the servers that have failed or recovered. `down` has those that were down before.
@@ -101,6 +110,7 @@ impl Health {
         ServerReport {
             address,
             last_reply_age: self.last_reply.map(|at| now - at),
+            is_awaited: self.silent_since.is_some(),
             down: (silence >= DOWN_AFTER).then(|| (silence, self.fault.clone())),
         }
     }

@@ -12,6 +12,10 @@ pub const NEXT_SERVER_AFTER: Duration = Duration::from_secs(2);
 pub const DOWN_AFTER: Duration = Duration::from_secs(6);
 /// The time for which one request waits that tests a server, or samples its answers.
 pub const TEST_DURATION_MAX: Duration = Duration::from_secs(7);
+/// An access server is tested when it has not been asked for this long.
+pub const IDLE_TEST_INTERVAL: Duration = Duration::from_secs(300);
+/// The time for a test that an operator waits for. Servers delay an Access-Reject by one second.
+pub const PROBE_DURATION_MAX: Duration = Duration::from_millis(1500);
 
 /// The maximum number of Access-Requests of one member that wait for a reply.
 pub const ACCESS_IN_FLIGHT_MAX: usize = 64;

@@ -6,6 +6,7 @@ use crate::network_index::NetworkIndex;
 use crate::policy::classes::ClassSet;
 use crate::revocation::Revocation;
 use crate::v4::allocation::left_address::LeftAddress;
+use crate::why::radius_note::RadiusNote;
 use crate::why::unused_reservation::UnusedReservation;
 use replication_ledger::{
     Globals, LedgerView, MacSource, MemberId, Ownership, Prefix, Prefix6, Settings, Subnet,
@@ -75,6 +76,7 @@ pub struct Findings {
     /// The source of the MAC address, if it is one that only `mac_from` enables.
     pub(crate) mac_source: Option<MacSource>,
     pub(crate) unused_reservation: Option<UnusedReservation>,
+    pub(crate) radius: Option<RadiusNote>,
     /// The limit that has refused the client, if the operator has not set it.
     pub default_limit: Option<DefaultLimit>,
     /// The address that the client has left.
@@ -88,6 +90,13 @@ pub struct Findings {
 }
 
 impl Findings {
+    /// Returns the reason why the client may get an unexpected lease. Empty if there is none.
+    #[inline]
+    pub(crate) fn reason(&self) -> &'static str {
+        let reservation = self.unused_reservation.map(UnusedReservation::as_str);
+        reservation.or(self.radius.map(RadiusNote::as_str)).unwrap_or("")
+    }
+
     /// True if the DHCPv4 client is in a VPN other than the global one.
     pub fn is_in_vpn(&self) -> bool {
         self.subnet.is_some_and(|(vpn, _)| vpn != replication_ledger::VpnNumber::GLOBAL)
@@ -168,6 +177,11 @@ impl<'a, V: LedgerView> DecisionContext<'a, V> {
     /// Stores the reason why the client does not get its reserved lease.
     pub(crate) fn skips_reservation(&self, reason: UnusedReservation) {
         self.findings.set(Findings { unused_reservation: Some(reason), ..self.findings.get() });
+    }
+
+    /// Stores the reason why the client is served differently than RADIUS intends.
+    pub(crate) fn notes_radius(&self, note: RadiusNote) {
+        self.findings.set(Findings { radius: Some(note), ..self.findings.get() });
     }
 
     /// Stores the default limit that has refused the client.

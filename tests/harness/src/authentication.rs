@@ -80,7 +80,7 @@ fn authentication_octets(octets: &[u8]) -> Vec<usize> {
 }
 
 /// Returns the HMAC of RFC 2104 with MD5.
-fn hmac_md5(key: &[u8], message: &[u8]) -> [u8; 16] {
+pub(crate) fn hmac_md5(key: &[u8], message: &[u8]) -> [u8; 16] {
     let mut block = [0u8; 64];
     match key.len() {
         0..=64 => block[..key.len()].copy_from_slice(key),
@@ -96,7 +96,7 @@ const ROTATIONS: [[u32; 4]; 4] =
     [[7, 12, 17, 22], [5, 9, 14, 20], [4, 11, 16, 23], [6, 10, 15, 21]];
 
 /// Returns the MD5 digest of RFC 1321.
-fn md5(message: &[u8]) -> [u8; 16] {
+pub(crate) fn md5(message: &[u8]) -> [u8; 16] {
     let mut padded = message.to_vec();
     padded.push(0x80);
     padded.resize(padded.len().next_multiple_of(64), 0);

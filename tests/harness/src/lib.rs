@@ -27,6 +27,7 @@ pub mod packet6;
 pub mod pages;
 mod ports;
 pub mod process;
+pub mod radius;
 pub mod random;
 pub mod requestor;
 pub mod rolling_restart;

@@ -7,6 +7,7 @@ use crate::bootstrap_state::BootstrapState;
 use crate::feed::console_records::ConsoleRecords;
 use crate::metrics::member_gauges::MemberGauges;
 use crate::metrics::pool_gauges::PoolGauges;
+use crate::metrics::radius_gauges::RadiusGauges;
 use crate::monitor::Monitor;
 use crate::rejoin::Rejoin;
 use crate::running_member::RunningMember;
@@ -37,6 +38,8 @@ pub(crate) struct Api {
     /// The gauges of the pools.
     pub(crate) pools: PoolGauges,
     pub(crate) members: MemberGauges,
+    /// The gauges of RADIUS.
+    pub(crate) radius: RadiusGauges,
     /// The objects of network.toml.
     pub(crate) network: Arc<NetworkState>,
     /// Everybody who may call.

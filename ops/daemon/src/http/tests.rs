@@ -90,6 +90,7 @@ impl Called {
             monitor: member.monitor.clone(),
             pools: PoolGauges::default(),
             members: MemberGauges::default(),
+            radius: Default::default(),
             network: Arc::default(),
             bootstrap: None,
             callers: Arc::new(Callers::new(tokens.clone(), member.running.clone())),

@@ -6,6 +6,7 @@ mod backup_timer;
 pub(crate) mod member_gauges;
 pub(crate) mod old_names;
 pub(crate) mod pool_gauges;
+pub(crate) mod radius_gauges;
 
 use crate::disk_space::DiskSpace;
 use crate::error::ServeError;
@@ -70,6 +71,7 @@ pub fn install() -> Result<Counted, ServeError> {
     let taps = Taps::new();
     ::metrics::set_global_recorder(TapRecorder(recorder, taps.clone())).map_err(|_| twice)?;
     describe();
+    radius_gauges::describe();
     start_counters_of_alerts();
     old_names::start();
     Ok(Counted { metrics, replies, taps })

@@ -19,7 +19,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// A lost message or reply counts for this long. A client repeats its message within 64 s.
-const LATELY: Duration = Duration::from_secs(70);
+pub(super) const LATELY: Duration = Duration::from_secs(70);
 /// The time within which a server notices that it cannot serve.
 const STEER_INTERVAL: Duration = Duration::from_millis(400);
 
@@ -93,6 +93,7 @@ impl Monitor {
         let running = &self.sources.running;
         let mut findings = Findings {
             readings: Some(self.meter.readings()),
+            radius_accounting: self.sources.radius.accounting_findings(),
             uncovered: self.sources.certificates.uncovered(),
             unresolved_name: self.sources.certificates.unresolved_name(),
             ..self.socket_findings()
@@ -106,17 +107,22 @@ impl Monitor {
             sign: running.member.sign().map(|sign| sign.as_str().to_owned()),
             second_cluster: running.member.second_cluster().map(|member| member.0),
             kerberos_library_error: kerberos_library_error(running),
+            radius_access: self.sources.radius.access_findings(),
             withholds_addresses: matches!(running.status().repair, Some(Repair::KeepsBack { .. })),
             ..findings
         }
     }
 
-    /// Tests the firewall, and then measures this member.
+    /// Tests the firewall and the RADIUS servers, and then measures this member.
     pub(crate) fn probed_findings(&self) -> Findings {
-        if let Some(PacketPath { health, sockets, .. }) = self.path.get() {
-            sockets.routes.probe(self, health);
+        let Some(PacketPath { health, sockets, .. }) = self.path.get() else {
+            return self.findings();
+        };
+        sockets.routes.probe(self, health);
+        Findings {
+            radius_access: self.sources.radius.probed_access_findings(&self.sources.running),
+            ..self.findings()
         }
-        self.findings()
     }
 
     /// Returns the findings about sockets and routes, which are quick to measure.

@@ -1,6 +1,6 @@
 //! Gathers the evidence that `ops-status` judges. The admin API and the metrics are views of it.
 //!
-//! `findings` measures this member, with `routes` and `readings`. `reports` and `coverage` copy what
+//! `findings` measures this member, with `routes`, `radius` and `readings`. `reports` and `coverage` copy what
 //! the other members have measured. `inventory` counts addresses and leases, `members` reads the
 //! state of the cluster, and `overview` combines all of it.
 
@@ -11,6 +11,7 @@ pub(crate) mod inventory;
 mod inventory_tasks;
 mod members;
 pub(crate) mod overview;
+pub(crate) mod radius;
 pub(crate) mod readings;
 mod reports;
 mod routes;
@@ -27,6 +28,7 @@ use coverage::CoverageWatch;
 use findings::PacketPath;
 use inventory::Inventory;
 use overview::OverviewCache;
+use radius::Radius;
 use readings::Meter;
 use reports::ReportStore;
 use std::path::PathBuf;
@@ -39,6 +41,7 @@ pub(crate) struct Sources {
     pub(crate) shared: Arc<SharedRecords>,
     pub(crate) certificates: Certificates,
     pub(crate) rejoin: Rejoin,
+    pub(crate) radius: Radius,
     /// `None` without `[bootstrap]`.
     pub(crate) bootstrap: Option<Arc<BootstrapState>>,
 }

@@ -112,7 +112,7 @@ impl Monitor {
         let (cluster, reports, owners) = self.members();
         let capacity = self.capacity_of(&owners);
         let evidence = Evidence {
-            ledger: running.read(|view| LedgerFacts::of(view.globals())),
+            ledger: running.read(|view| LedgerFacts::of(view)),
             supplies: capacity.supplies(),
             unshared: running.read(|view| UnsharedPool::all(view, &owners)),
             reports,

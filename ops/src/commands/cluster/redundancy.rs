@@ -3,7 +3,7 @@
 use super::backup::date;
 use super::named_member::NamedMember;
 use crate::client::{AdminClient, AdminTarget, RequestRefused};
-use crate::terminal::output::{Listing, Output, OutputFormat, Row};
+use crate::terminal::output::{Listing, Output, OutputFormat, Row, printable};
 use anyhow::{Context, Result, ensure};
 use clap::Args;
 use ops_api::cluster::{CLUSTER_PATH, Cluster};
@@ -109,11 +109,6 @@ fn list(items: &[impl Row], format: OutputFormat) -> Result<()> {
     let mut listing = Listing::new(io::stdout().lock(), format);
     listing.page(items)?;
     Ok(listing.finish()?)
-}
-
-/// Names of members and VPNs are the text of users.
-fn printable(text: &str) -> String {
-    text.replace(char::is_control, "\u{fffd}")
 }
 
 fn text(StopCheck { name, can_stop, obstacles, notes, .. }: &StopCheck) -> String {

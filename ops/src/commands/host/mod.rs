@@ -9,7 +9,7 @@ mod old_device;
 use super::lease::leased::Leased;
 use super::network::values::{set_list, set_options, set_text};
 use crate::client::{AdminClient, AdminTarget, RequestRefused, escape, fill};
-use crate::terminal::output::Row;
+use crate::terminal::output::{Row, printable};
 use anyhow::Result;
 use clap::{Args, Subcommand};
 use file::{ExportArguments, ImportArguments};
@@ -250,11 +250,6 @@ fn warn_of(outcome: &HostOutcome) {
     for warning in occupied.chain(outcome.warnings.iter().cloned()) {
         eprintln!("warning: {}", printable(&warning));
     }
-}
-
-/// Keeps the text of users from controlling the terminal.
-fn printable(text: &str) -> String {
-    text.replace(char::is_control, "\u{fffd}")
 }
 
 fn is_not_found(error: &anyhow::Error) -> bool {

@@ -1,5 +1,6 @@
 //! Decides for each member what stopping it would break.
 
+mod radius;
 #[cfg(test)]
 mod tests;
 
@@ -70,7 +71,11 @@ impl<'e> Stop<'e> {
         let (mut obstacles, mut notes) = (Vec::from_iter(self.own_state()), Vec::new());
         if self.member.contact {
             match self.quorum() {
-                Ok(note) => notes.extend(note),
+                Ok(None) => {}
+                Ok(Some(note)) => {
+                    notes.push(note);
+                    self.check_radius_without_quorum(&mut obstacles, &mut notes);
+                }
                 Err(obstacle) => obstacles.push(obstacle),
             }
         }
@@ -81,6 +86,7 @@ impl<'e> Stop<'e> {
                     obstacles.extend(self.families().chain(self.relays()).chain(self.addresses()));
                     obstacles.dedup();
                     notes.extend(self.held_addresses());
+                    self.check_radius_servers(&mut obstacles, &mut notes);
                 }
             }
         }

@@ -3,9 +3,10 @@ use crate::capacity::UnsharedPool;
 use crate::conditions::Effect;
 use crate::evidence::Evidence;
 use crate::findings::Findings;
+use crate::radius::ServerState::{Unknown, Up};
 use crate::relays::Relay;
 use crate::report::Report;
-use crate::samples::{faults, healthy, no_route, supply};
+use crate::samples::{down, faults, healthy, no_route, supply, with_radius};
 use ops_api::cluster::{Drain, Member, MemberMode};
 use replication_ledger::{MemberId, VpnNumber};
 use server_rules::coverage::{ClientPath, Reach};
@@ -52,6 +53,36 @@ fn a_member_can_stop_if_the_others_keep_a_server_and_a_quorum() {
     assert_eq!(alone, ["no_other_server unmerged_leases quorum", "no_report"]);
     let stopping = obstacles("sss", |_, it| it.abilities.entry(3).or_default().is_stopping = true);
     assert_eq!(stopping, ["quorum", "quorum", ""]);
+}
+
+#[test]
+fn a_stop_must_leave_a_server_that_reaches_radius() {
+    for (first, second, expected) in [
+        (Up, Up, ""),
+        (Up, down(), "cannot_serve"),
+        (Unknown, down(), "cannot_serve"),
+        (Up, Unknown, "unknown_state"),
+        (Unknown, Unknown, ""),
+        (down(), down(), ""),
+    ] {
+        let has_note = expected.is_empty() && second != Up;
+        let evidence = with_radius("ssw", &[&[first], &[second]]);
+        assert_eq!(kinds(&evidence), [expected, "", ""]);
+        assert_eq!(!judge(&evidence).members[0].notes.is_empty(), has_note);
+    }
+    let mut three = with_radius("sss", &[&[Up], &[down()], &[Up]]);
+    assert_eq!(kinds(&three), ["", "", ""]);
+    three.abilities.entry(3).or_default().has_ipv6 = false;
+    assert_eq!(kinds(&three), ["cannot_serve", "", ""]);
+}
+
+#[test]
+fn a_pair_needs_its_quorum_to_authorize_subscribers() {
+    let mut pair = with_radius("ss", &[&[Up], &[Up]]);
+    assert_eq!(kinds(&pair), ["quorum", "quorum"]);
+    pair.ledger.radius.admits_all = true;
+    assert_eq!(kinds(&pair), ["", ""]);
+    assert!(judge(&pair).members[0].notes.concat().contains("without RADIUS authorization"));
 }
 
 #[test]

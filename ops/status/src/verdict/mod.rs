@@ -5,6 +5,7 @@ pub(crate) mod conflicts;
 pub(crate) mod kerberos;
 mod members;
 mod pools;
+mod radius;
 mod relays;
 pub(crate) mod servers;
 
@@ -35,6 +36,7 @@ pub(crate) fn judge(evidence: &Evidence) -> (Verdict, Vec<ProblemKind>) {
     all.extend(conflicts::problems(evidence).map(unaffected));
     all.extend(relays::problems(evidence));
     all.extend(kerberos::problems(evidence).into_iter().map(unaffected));
+    all.extend(radius::problems(evidence));
     let conditions = servers::problems(evidence);
     let own =
         conditions.iter().filter(|(problem, _)| problem.member == Some(evidence.cluster.member));

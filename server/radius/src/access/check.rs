@@ -210,7 +210,7 @@ impl<S: StateMachineStore> Access<S> {
         outcomes.await.unwrap_or_default().into_iter().map(Result::ok).collect()
     }
 
-    fn request(&self, session: &Session, subscriber: &Subscriber) -> Option<Request> {
+    pub(super) fn request(&self, session: &Session, subscriber: &Subscriber) -> Option<Request> {
         answer::request(subscriber, self.member.view().globals(), &session.client.settings)
     }
 

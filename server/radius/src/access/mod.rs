@@ -5,6 +5,7 @@ mod check;
 #[cfg(any(test, fuzzing))]
 pub mod fuzz;
 mod plan;
+mod probe;
 mod queue;
 mod reject_guard;
 
@@ -12,9 +13,8 @@ pub use reject_guard::UnusualRejects;
 
 use crate::client::{Client, ClientCache, Configured};
 use crate::health::ServerReport;
-use crate::limits::{ACCESS_IN_FLIGHT_MAX, ADDRESS_POLL_INTERVAL, TEST_DURATION_MAX};
+use crate::limits::{ACCESS_IN_FLIGHT_MAX, ADDRESS_POLL_INTERVAL};
 use crate::packet::Request;
-use futures_util::future::join_all;
 use parking_lot::Mutex;
 use queue::Queue;
 use reject_guard::RejectGuard;
@@ -66,6 +66,8 @@ pub struct AccessReport {
     pub unusual_rejects: Vec<UnusualRejects>,
     /// The number of subscribers that are queued or being asked about.
     pub open_queries: usize,
+    /// The time since the queue was last full.
+    pub full_queue_age: Option<Duration>,
 }
 
 impl AccessReport {
@@ -125,6 +127,10 @@ impl<S: StateMachineStore> Access<S> {
     /// Returns the present state. The ledger must not be locked.
     pub fn report(&self) -> AccessReport {
         let session = self.session();
+        let (open_queries, full_at) = {
+            let queue = self.queue.lock();
+            (queue.len(), queue.full_at())
+        };
         AccessReport {
             servers: session.iter().flat_map(|session| session.client.report()).collect(),
             is_secret_unreadable: matches!(
@@ -132,7 +138,8 @@ impl<S: StateMachineStore> Access<S> {
                 Configured::SecretUnreadable
             ),
             unusual_rejects: session.iter().flat_map(|session| session.guard.unusual()).collect(),
-            open_queries: self.queue.lock().len(),
+            open_queries,
+            full_queue_age: full_at.map(|at| at.elapsed()),
         }
     }
 
@@ -181,12 +188,7 @@ impl<S: StateMachineStore> Access<S> {
         loop {
             self.member.tick(WATCH_INTERVAL).await;
             let Some(session) = self.session() else { continue };
-            let request = session.last_request.lock().clone();
-            if let Some(request) = &request {
-                let suspects = session.client.suspects().into_iter();
-                let test = |server| session.client.send_to(server, request, TEST_DURATION_MAX);
-                join_all(suspects.map(test)).await;
-            }
+            self.test_silent_servers(&session).await;
             for unusual in session.guard.unusual() {
                 self.is_credible(&session, unusual.server).await;
             }

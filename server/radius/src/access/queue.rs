@@ -19,6 +19,8 @@ pub(super) struct Queue<M> {
     open: HashMap<SubscriberId, Vec<Ticket>>,
     messages: BTreeMap<Ticket, M>,
     next_serial: u64,
+    /// When a query last found [`QUERIES_MAX`] others.
+    full_at: Option<Instant>,
 }
 
 impl<M> Queue<M> {
@@ -29,6 +31,7 @@ impl<M> Queue<M> {
             open: HashMap::new(),
             messages: BTreeMap::new(),
             next_serial: 0,
+            full_at: None,
         }
     }
 
@@ -47,6 +50,7 @@ impl<M> Queue<M> {
         };
         if !self.open.contains_key(&id) {
             if self.open.len() >= limit {
+                self.full_at = (self.open.len() >= QUERIES_MAX).then_some(now).or(self.full_at);
                 return false;
             }
             queue.push_back(query);
@@ -87,6 +91,10 @@ impl<M> Queue<M> {
     pub(super) fn take_expired(&mut self, now: Instant) -> Vec<M> {
         let later = self.messages.split_off(&(now, u64::MAX));
         std::mem::replace(&mut self.messages, later).into_values().collect()
+    }
+
+    pub(super) fn full_at(&self) -> Option<Instant> {
+        self.full_at
     }
 
     pub(super) fn has_messages(&self) -> bool {
@@ -151,12 +159,11 @@ mod tests {
         let now = Instant::now();
         let mut queue = Queue::<()>::new();
         let mut add_all = |first: usize, kind| {
-            (first..first + 2 * QUERIES_MAX)
-                .filter(|n| queue.add(query(*n, kind), None, now))
-                .count()
+            let all = first..first + 2 * QUERIES_MAX;
+            (all.filter(|n| queue.add(query(*n, kind), None, now)).count(), queue.full_at())
         };
-        assert_eq!(add_all(0, QueryKind::Recheck), RECHECKS_MAX);
-        assert_eq!(add_all(1 << 20, QueryKind::New), QUERIES_MAX - RECHECKS_MAX);
+        assert_eq!(add_all(0, QueryKind::Recheck), (RECHECKS_MAX, None));
+        assert_eq!(add_all(1 << 20, QueryKind::New), (QUERIES_MAX - RECHECKS_MAX, Some(now)));
         assert_eq!(queue.next(), Some(query(1 << 20, QueryKind::New)));
     }
 }

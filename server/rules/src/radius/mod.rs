@@ -18,6 +18,7 @@ use crate::limits::{
     RADIUS_ADDRESS_WAIT_SECONDS, RADIUS_PROVISIONAL_SECONDS, RADIUS_RETRY_SECONDS,
 };
 use crate::why::drop_reason::DropReason;
+use crate::why::radius_note::RadiusNote;
 use replication_ledger::{
     HardwareAddress, Host, HostKey, HostScope, LedgerView, Ownership, RadiusSettings, Settings,
     VpnNumber,
@@ -118,6 +119,9 @@ pub(crate) fn admit<V: LedgerView>(
         if can_store && offers.radius.is_due(id, recheck_seconds(host, radius), context.now) {
             offers.radius.query = query(QueryKind::Recheck);
         }
+        if host.radius.as_ref().is_some_and(|record| !record.ignored.is_empty()) {
+            context.notes_radius(RadiusNote::Incomplete);
+        }
         return Ok(Admission::Regular);
     }
 
@@ -134,7 +138,10 @@ pub(crate) fn admit<V: LedgerView>(
     }
     let admits_all = radius.admits_all_if_unreachable && availability != Availability::Untrusted;
     match admits_all || has_lease() {
-        true => Ok(Admission::Provisional),
+        true => {
+            context.notes_radius(RadiusNote::Provisional);
+            Ok(Admission::Provisional)
+        }
         false if can_store => Err(DropReason::RadiusUnreachable),
         false => Err(DropReason::RadiusNoQuorum),
     }

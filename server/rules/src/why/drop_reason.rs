@@ -2,6 +2,7 @@
 //! `leasehold why` prints the advice, and `docs/reference/reasons.md` is generated from the table.
 
 use crate::leasequery::AuthenticationFault;
+use crate::why::radius_note::RadiusNote;
 use crate::why::unused_reservation::UnusedReservation;
 use replication_ledger::Refusal;
 use replication_member::SilentReason;
@@ -52,6 +53,7 @@ pub fn drop_labels6() -> impl Iterator<Item = &'static str> {
         !label.contains(' ')
             && !["ipv6_only", "recorded"].contains(label)
             && UnusedReservation::ALL.iter().all(|it| it.as_str() != *label)
+            && RadiusNote::ALL.iter().all(|note| note.as_str() != *label)
     };
     REASONS.iter().map(|(label, ..)| *label).filter(is_drop)
 }
@@ -162,6 +164,15 @@ table! {
         "The client did not get its reserved address or prefix, because another server may have \
          assigned it, or it was just offered to another client. The client will get it at a later \
          renewal. Run `leasehold status`, and bring any unreachable server back online.";
+    "radius_provisional": Routine,
+        "The client gets leases of at most 5 minutes, without the address or pool that RADIUS may \
+         have for it, because no RADIUS server replies or this server has no quorum. It is \
+         authorized at its first renewal after the outage. `leasehold status` shows the cause.";
+    "radius_incomplete": Routine,
+        "An address, prefix or pool name in the client's Access-Accept could not be used, so the \
+         client is served from the ordinary pools instead. `leasehold why` and `leasehold host \
+         show` name the attribute and the reason. Correct the RADIUS database or the \
+         configuration. RADIUS is asked again at the client's first message after a minute.";
     "ipv6_only": Deliberate,
         "The client supports IPv6-only operation, and the `ipv6-only-preferred` option is \
          configured for it, so no IPv4 address was assigned. If the client needs an IPv4 address, \

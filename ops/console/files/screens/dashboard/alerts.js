@@ -57,6 +57,8 @@ function actionOf({ kind, reason, member, subnet, vpn, advice }) {
     return subnet
       ? ["View subnet", subnetHref({ prefix: subnet, vpn })]
       : ["View relay agents", href("relays")];
+  if (kind === "radius_queue" || kind === "radius_rejects")
+    return ["View clients", href("unserved")];
   if (kind === "duid_changes") return ["View leases", href("leases", { kind: "ipv6" })];
   if (kind === "webhook" || kind === "dns" || kind === "kerberos")
     return ["View configuration", href("configuration", { tab: "editor" })];

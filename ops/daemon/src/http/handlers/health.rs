@@ -57,7 +57,8 @@ async fn metrics(State(api): State<Api>) -> impl IntoResponse {
     let overview = api.monitor.overview(Currency::Local).await;
     let text = blocking(move || {
         metrics::refresh(&api.backend, &api.pools, &api.members, &overview);
-        metrics::old_names::add_to(api.metrics.render()) + &ops_process_metrics::render()
+        let text = api.radius.show(&api.monitor.sources.radius, || api.metrics.render());
+        metrics::old_names::add_to(text) + &ops_process_metrics::render()
     })
     .await;
     ([(header::CONTENT_TYPE, "text/plain; version=0.0.4")], text)

@@ -3,8 +3,10 @@
 use super::*;
 use crate::answers::Answers;
 use crate::feed::console_records::ConsoleRecords;
+use crate::feed::radius_accounting;
 use crate::monitor::findings::{PacketPath, Sockets};
 use crate::monitor::overview::{Currency, Overview};
+use crate::monitor::radius::Radius;
 use crate::monitor::readings::{Meter, Taps};
 use crate::monitor::{Monitor, Sources};
 use crate::questions::Run;
@@ -18,7 +20,8 @@ use replication_member::Mode;
 use replication_raft::{
     Clock, DiskLedger, ManualClock, MemberHandle, MemberOptions, MemberResources,
 };
-use server_net::RecentClientTable;
+use server_net::{OfferTable, RecentClientTable};
+use server_radius::Access;
 use std::path::Path;
 use std::time::Duration;
 use storage::RocksLogStore;
@@ -107,12 +110,17 @@ impl TestMember {
         let shared = Arc::new(SharedRecords::new(run, name.to_owned(), Some(Arc::default())));
         let tokens =
             Arc::new(TokenStore::open(path, None, Arc::new(SystemClock)).expect("it is new"));
+        let offers = Arc::new(OfferTable::new(Default::default()));
         let sources = Sources {
             running: running.clone(),
             records: records.clone(),
             shared: shared.clone(),
             certificates: Certificates::default(),
             rejoin: Rejoin::new(path.to_owned(), Some(config.id)),
+            radius: Radius {
+                access: Arc::new(Access::new(running.member.clone(), offers)),
+                accounting: Arc::new(radius_accounting::of(&running)),
+            },
             bootstrap: None,
         };
         TestMember {

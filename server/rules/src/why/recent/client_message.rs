@@ -67,7 +67,7 @@ impl ClientMessage {
             address: named.unwrap_or(Ipv4Addr::UNSPECIFIED),
             message: label,
             reply: "",
-            reason: findings.unused_reservation.map_or("", |it| it.as_str()),
+            reason: findings.reason(),
             has_lease: false,
         })
     }
@@ -140,7 +140,7 @@ impl<F: Family> ClientMessage<F> {
         self.reason
     }
 
-    /// A reply without a reason of its own keeps the one for an unused reservation.
+    /// A reply without a reason of its own keeps the one for an unexpected lease.
     #[inline]
     pub(super) fn explain_reply(&mut self, reason: &'static str) {
         if !reason.is_empty() {

@@ -51,7 +51,7 @@ impl ClientMessage<V6> {
             address: named.map(|lease| Prefix6::new(lease.address, lease.length)).collect(),
             message: message.message_type.as_str(),
             reply: "",
-            reason: findings.unused_reservation.map_or("", |it| it.as_str()),
+            reason: findings.reason(),
             has_lease: false,
         })
     }

@@ -3,6 +3,7 @@
 //! Each server remembers the messages that it received. The member that is called asks all servers,
 //! and each one answers with [`answer`].
 
+mod radius;
 pub(crate) mod v6;
 
 use crate::http::error::ApiError;
@@ -20,8 +21,8 @@ use ops_api::why::{AskedServer, ClientExchange, WHY_PATH, Why};
 use ops_config::{value, vpn_of_number};
 use ops_console::replies::UNSERVED;
 use replication_ledger::{
-    Binding, BindingState, Globals, HardwareAddress, LedgerView, MemberId, Octets, VpnAddress,
-    VpnNumber,
+    Binding, BindingState, Globals, HardwareAddress, HostScope, LedgerView, MemberId, Octets,
+    VpnAddress, VpnNumber,
 };
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -168,7 +169,7 @@ pub(crate) fn answer(
 
 /// Searches a table, and returns the answer as JSON. `complete` adds the addresses of its family to
 /// the exchange of a client with this position.
-fn answer_with<F: Family<Subnet: ToString>, E: Serialize>(
+fn answer_with<F: Family<Subnet: ToString + Into<HostScope>>, E: Serialize>(
     search: Result<(ClientSearch<F>, &RecentClientTable<F>), String>,
     backend: &RunningMember,
     complete: impl Fn(&RecentClient<F>, usize, ClientExchange) -> E,
@@ -178,8 +179,9 @@ fn answer_with<F: Family<Subnet: ToString>, E: Serialize>(
         let (member, mut exchanges) = (backend.member.member_id(), Vec::new());
         for client in &found.clients {
             for (position, exchange) in client.exchanges.iter().enumerate() {
-                let shared = backend.read(|view| {
-                    client_exchange(client, exchange, found.now_millis, member, view.globals())
+                let shared = backend.read(|view| ClientExchange {
+                    radius: (position == 0).then(|| radius::of_client(client, view)).flatten(),
+                    ..client_exchange(client, exchange, found.now_millis, member, view.globals())
                 });
                 exchanges.push(complete(client, position, shared));
             }
@@ -259,7 +261,7 @@ fn holder<'v, I: IntoIterator<Item = &'v Binding>>(
     Some(holder.hardware).filter(|hardware| !hardware.octets().is_empty())
 }
 
-/// Returns an exchange without its addresses and its wait.
+/// Returns an exchange without its addresses, its wait and its RADIUS state.
 fn client_exchange<F: Family<Subnet: ToString>>(
     client: &RecentClient<F>,
     exchange: &Exchange<F>,
@@ -294,5 +296,6 @@ fn client_exchange<F: Family<Subnet: ToString>>(
         reason: text(exchange.reason),
         advice: text(advice(exchange.reason)),
         wait: None,
+        radius: None,
     }
 }
