@@ -10,13 +10,18 @@ use tests::client::Client;
 use tests::cluster::{Cluster, NETWORK};
 use tests::member::MemberProcess;
 
+use crate::name_constraints::shell;
+
 const TSIG: &str = "marked-secret-of-the-dns-key";
 /// The secret of [`TSIG`] in base64, as in the configuration.
 const TSIG_BASE64: &str = "bWFya2VkLXNlY3JldC1vZi10aGUtZG5zLWtleQ==";
 const LEASEQUERY: &str = "marked-secret-of-leasequery";
+const RADIUS: &str = "marked-secret-of-radius";
+const RADIUS_PASSWORD: &str = "marked-password-of-radius";
 
 const PATHS: &[&str] = &[
     "/metrics",
+    "/v1/audit",
     "/v1/cluster",
     "/v1/cluster/partner-down",
     "/v1/config",
@@ -24,6 +29,7 @@ const PATHS: &[&str] = &[
     "/v1/conflicts",
     "/v1/dns",
     "/v1/leases",
+    "/v1/problems",
     "/v1/subnets",
 ];
 
@@ -57,7 +63,9 @@ fn network() -> String {
         "{NETWORK}\n[[leasequery.secret]]\nid = 1\nprotocol = \"delayed\"\n\
          secret = \"{LEASEQUERY}\"\n\n\
          [[dns.key]]\nname = \"dhcp-key\"\nsecret = \"{TSIG_BASE64}\"\n\n\
-         [[dns.zone]]\nname = \"example.net\"\nservers = [\"127.0.0.1:9\"]\nkey = \"dhcp-key\"\n"
+         [[dns.zone]]\nname = \"example.net\"\nservers = [\"127.0.0.1:9\"]\nkey = \"dhcp-key\"\n\n\
+         [radius]\nservers = [\"127.0.0.1:9\"]\nsecret = \"{RADIUS}\"\n\
+         password = \"{RADIUS_PASSWORD}\"\nnas_address = \"192.0.2.1\"\n"
     )
 }
 
@@ -122,8 +130,10 @@ fn no_disk_has_a_readable_secret_of_the_configuration() -> Result<()> {
     }
     server.succeed(&["config", "apply", &file])?;
     cluster.wait_level()?;
-    let secrets: Vec<String> =
-        [TSIG, TSIG_BASE64, LEASEQUERY].into_iter().flat_map(forms).collect();
+    let secrets: Vec<String> = [TSIG, TSIG_BASE64, LEASEQUERY, RADIUS, RADIUS_PASSWORD]
+        .into_iter()
+        .flat_map(forms)
+        .collect();
     // When a member has stopped, both its log and the image of its ledger are on the disk.
     for member in &mut cluster.members {
         ensure!(member.stop()?.success(), "{}", member.last_words());
@@ -177,7 +187,9 @@ fn marked_secrets_are_shown_nowhere() -> Result<()> {
     second.succeed(&["cluster", "backup", &encrypted, "--password-file", &password_file])?;
     second.succeed(&["cluster", "backup", &readable, "--no-password"])?;
 
-    let secrets = [TSIG, LEASEQUERY].into_iter().chain(tokens.iter().flatten().map(String::as_str));
+    let secrets = [TSIG, LEASEQUERY, RADIUS, RADIUS_PASSWORD]
+        .into_iter()
+        .chain(tokens.iter().flatten().map(String::as_str));
     let secrets = secrets.flat_map(forms);
     let secrets = secrets.chain([TSIG_BASE64.to_owned(), join_token]).collect();
     let mut search = Search { secrets, found: Vec::new() };
@@ -200,6 +212,11 @@ fn marked_secrets_are_shown_nowhere() -> Result<()> {
                 search.search(path, &get(member, path, token)?);
             }
         }
+        let archive = folder.join(format!("support-{id}.tar.gz")).display().to_string();
+        member.succeed(&["support", &archive])?;
+        let contents = shell(&folder, &format!("tar -xzOf {archive}"))?;
+        ensure!(contents.contains("nas_address"), "the archive lacks the configuration");
+        search.search("the support archive", &contents);
         let log = member.log();
         ensure!(log.contains("TRACE"), "the log does not have everything");
         search.search("the log", &log);

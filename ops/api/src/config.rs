@@ -62,8 +62,8 @@ pub struct ConfigOutcome {
     pub applied: bool,
     /// The effect of the change on clients.
     pub effect: ConfigEffect,
-    /// The parts of the change that are not yet in effect, each with its cause and deadline;
-    /// omitted if the whole change is in effect on all servers.
+    /// The parts of the change that are not yet in effect, each with its cause and deadline, and a
+    /// warning if the change turns RADIUS authorization off; omitted if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
 }

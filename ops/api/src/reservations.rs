@@ -15,6 +15,8 @@ open_enum! {
         Database = "database",
         /// A subnet in network.toml.
         File = "file",
+        /// An Access-Accept of RADIUS.
+        Radius = "radius",
     }
 }
 
@@ -32,8 +34,8 @@ pub struct ReservationPage {
 /// A reservation and its source.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ListedReservation {
-    /// `database` for the host database, which is changed through `/v1/hosts`, or `file` for
-    /// network.toml.
+    /// `database` for the host database, which is changed through `/v1/hosts`, `file` for
+    /// network.toml, or `radius` for a read-only host that stores an Access-Accept.
     pub source: ReservationSource,
     /// The reservation. One in network.toml has an empty name and no version, and its options are
     /// not listed. Its `subnet` or `ipv6.subnet` is the subnet that defines it.

@@ -80,10 +80,29 @@ pub struct HostEntry {
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "present")]
     #[schema(value_type = Option<HostEntry6>)]
     pub ipv6: Option<Option<Box<HostEntry6>>>,
+    /// Read-only. Present if the host stores a RADIUS Access-Accept. Such a host cannot be added or
+    /// changed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub radius: Option<HostRadius>,
     /// The version of this definition, used to detect concurrent changes. An update that
     /// includes this field is rejected if the value differs from the stored version.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
+}
+
+/// The parts of an Access-Accept that have no other field in a host reservation.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default, rename_all = "kebab-case")]
+pub struct HostRadius {
+    /// The Session-Timeout in seconds, which limits the lease time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub session_timeout: Option<u32>,
+    /// The Class attributes, as text or as hexadecimal with a `0x` prefix.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub class: Vec<String>,
+    /// The addresses and pool names that could not be used, each with the reason.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub ignored: Vec<String>,
 }
 
 /// The DHCPv6 settings in a host reservation.

@@ -1,6 +1,6 @@
 //! Converts hosts between their JSON form and the ledger's records.
 
-use super::host_entry::{HostBoot, HostEntry};
+use super::host_entry::{HostBoot, HostEntry, HostRadius};
 use super::network::boot::{self, BootKeys};
 use super::network::definitions::Definitions;
 use super::network::{options, vpns};
@@ -21,6 +21,9 @@ const NAME_LEN_MAX: usize = 128;
 pub(crate) const TRANSFER_NEEDS_LINE: &str = "only a reservation for a port or subscriber line can \
     pass to a new device; identify it by circuit-id, remote-id, subscriber-id, relay-id or a key \
     that uses only `relay.` fields, or turn off `transfer`";
+
+const FROM_RADIUS: &str = "this host comes from RADIUS, and is read-only; change the subscriber in \
+    the RADIUS database, or override it with a host that has the same identifier and another name";
 
 /// Parses a host. Without a name, its first key is the name.
 ///
@@ -86,7 +89,11 @@ fn read_host(
         Some(key) => key.to_string().replace([' ', '/'], "-"),
         None => entry.name.clone(),
     };
-    let kept = known(&name).filter(|_| entry.ipv6.is_none());
+    let known = known(&name);
+    if entry.radius.is_some() || known.as_ref().is_some_and(|known| known.radius.is_some()) {
+        return Err(FROM_RADIUS.to_owned());
+    }
+    let kept = known.filter(|_| entry.ipv6.is_none());
     let kept_keys = kept.iter().flat_map(|kept| &kept.keys);
     keys.extend(kept_keys.filter(|key| matches!(key, ReservationKey::Duid(_))).cloned());
     if keys.is_empty() || keys.len() > KEYS_LEN_MAX {
@@ -363,6 +370,11 @@ pub fn host_entry(host: &Host, globals: &Globals) -> HostEntry {
         transfer: host.allows_transfer,
         note: Some(host.note.to_string()).filter(|note| !note.is_empty()),
         labels: host.labels.iter().map(|label| label.to_string()).collect(),
+        radius: host.radius.as_ref().map(|record| HostRadius {
+            session_timeout: record.session_seconds,
+            class: record.class_attributes.iter().map(identifier_text).collect(),
+            ignored: record.ignored.iter().map(ToString::to_string).collect(),
+        }),
         version: Some(host_version(globals.epoch, host.changed_index)),
         ..HostEntry::default()
     };

@@ -36,7 +36,7 @@ mod value6;
 pub use bootstrap::{BootstrapConfig, ListedMember};
 pub use ca_names::{CaNames, ca_name};
 pub use host_dry_run::HostDryRun;
-pub use host_entry::{HostBoot, HostEntry, HostEntry6};
+pub use host_entry::{HostBoot, HostEntry, HostEntry6, HostRadius};
 pub use hosts::{HostReader, changed_host, host, host_entry, host_keys, limit_to_own_subnet};
 pub use kea::{KeaConfig, KeaVersion};
 pub use log_filter::LogFilter;

@@ -78,6 +78,9 @@ causes! {
          `mergecap`.";
     UnknownLink "unknown_link" Unknown "The subnet of a directly attached client is unknown"
         "Specify the server's address on that link with --address.";
+    Radius "radius" Unknown "The reply depends on RADIUS"
+        "The replay sends no RADIUS requests, so these clients are not compared. Test some of them \
+         against the new cluster before the cutover.";
     OtherPool "other_pool" Unknown "Address from another pool"
         "The capture does not show the old server using this pool for such clients. Check that \
          the pool's `classes` are complete.";
@@ -150,6 +153,11 @@ impl Difference {
     ) -> Difference {
         let (subject, old, new) = (subject.to_string(), old.to_string(), new.to_string());
         Difference { cause, subject, old, new }
+    }
+
+    /// Returns the only difference of a request that RADIUS must authorize.
+    pub(crate) fn of_radius(old: impl ToString) -> Difference {
+        Difference::new(Cause::Radius, "", old, "(depends on RADIUS)")
     }
 }
 

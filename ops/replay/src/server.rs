@@ -5,7 +5,8 @@ use replication_ledger::{Bind, LedgerTable, Settings, Timestamp, VpnNumber};
 use replication_member::{Knowledge, Mode};
 use server_rules::leasequery::ReplayGuard;
 use server_rules::{
-    ClientMessage, DecisionContext, Family, MemberFacts, NetworkIndex, OfferLimits, Offers,
+    ClientMessage, DecisionContext, DropReason, Family, MemberFacts, NetworkIndex, OfferLimits,
+    Offers,
 };
 use std::cell::Cell;
 use std::fmt::Display;
@@ -96,6 +97,11 @@ impl Decision {
 
     pub(crate) fn dropped(reason: &'static str) -> Self {
         Decision { reason, ..Decision::default() }
+    }
+
+    /// True if the reply depends on an answer of RADIUS, which a replay never gets.
+    pub(crate) fn needs_radius(&self) -> bool {
+        self.reason == DropReason::RadiusPending.as_str()
     }
 
     /// A reply without a reason of its own keeps the one for an unused reservation.

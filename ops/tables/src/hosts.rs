@@ -127,6 +127,7 @@ impl Record for HostEntry {
             note: row.text("note"),
             labels: list(row, "labels"),
             ipv6: None,
+            radius: None,
             version: None,
         };
         read_ipv6(row, &mut entry);

@@ -1,9 +1,12 @@
 //! What operators see of RADIUS, with a mock server.
 
+mod configuration;
+mod hosts;
 mod status;
 mod why;
 
 use anyhow::{Result, ensure};
+use serde_json::Value;
 use tests::client::Client;
 use tests::member::MemberProcess;
 use tests::radius::{RadiusServer, SECRET};
@@ -33,6 +36,14 @@ pools = ["2001:db8:1::1000-2001:db8:1::1fff"]
 radius = true
 "#
     )
+}
+
+/// Sends a JSON body with the method PUT, and returns the response.
+fn put(at: &MemberProcess, path: &str, body: &Value) -> Result<String> {
+    let request = ureq::put(format!("{}{path}", at.admin_url()));
+    let request = request.header("authorization", at.authorization()?);
+    let mut response = request.content_type("application/json").send(body.to_string())?;
+    Ok(response.body_mut().read_to_string()?)
 }
 
 /// Returns the MAC address of the client with this number, which is its default user name.

@@ -64,7 +64,7 @@ fn every_member_reports_failed_servers_without_client_traffic() -> Result<()> {
     standby.set_fault(None);
     all_report(&["server"], true)?;
     standby.set_fault(Some(Fault::WrongSecret));
-    cluster.relay(1, 0)?.send(&Client::new(2).discover())?;
+    shows(witness, &["cluster", "can-stop", &server.name], &["reach", "RADIUS"])?;
     shows(witness, &["status"], &["with another secret", "no RADIUS reply has a valid signature"])?;
 
     cluster.apply(&network(&[&standby], "accounting = false"))?;

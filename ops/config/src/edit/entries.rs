@@ -60,7 +60,8 @@ pub struct SubnetEntry {
     /// IPv6 only: the names of the subnet's prefix pools, in order of preference.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub prefix_pools: Vec<String>,
-    /// If true, RADIUS authorizes and accounts for the clients on the subnet's link.
+    /// If true, RADIUS authorizes and accounts for the clients on the subnet's link. In an update,
+    /// omit this field to keep the current setting.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub radius: Option<bool>,
     /// The strategy for choosing a free address for a new client.

@@ -31,9 +31,10 @@ pub(super) fn plan(
                 found => Some(found?),
             };
             let known = position.map(|position| &old[position]);
-            check_version(known, Some(entry), entry.version.as_deref(), &subnet(&name))?;
-            check_name(objects, position, entry)?;
-            plan.set(old, position, entry.clone());
+            let entry = replacing(known, entry);
+            check_version(known, Some(&entry), entry.version.as_deref(), &subnet(&name))?;
+            check_name(objects, position, &entry)?;
+            plan.set(old, position, entry);
         }
         Edit::RemoveSubnet(name, version) => {
             let position = objects.find_subnet(name)?;
@@ -63,6 +64,12 @@ pub(super) fn plan(
         _ => return Ok(None),
     }
     Ok(Some(plan))
+}
+
+/// Keeps `radius` unless the entry sets it, so that a tool that does not know the key cannot turn
+/// authorization off.
+fn replacing(known: Option<&SubnetEntry>, entry: &SubnetEntry) -> SubnetEntry {
+    SubnetEntry { radius: entry.radius.or(known.and_then(|known| known.radius)), ..entry.clone() }
 }
 
 /// Refuses a new name that another subnet of the VPN has, because commands could find neither.
@@ -100,9 +107,10 @@ fn synchronise(
         old.iter().enumerate().map(|(position, known)| (objects.key(known), position)).collect();
     let mut wanted = BTreeSet::new();
     for entry in entries {
-        let (key, mut entry) = (objects.key(entry), entry.clone());
+        let key = objects.key(entry);
         let position = positions.get(&key).copied();
         let known = position.map(|position| &old[position]);
+        let mut entry = replacing(known, entry);
         if known.is_some_and(|known| !known.labels.contains(label)) {
             return Err(EditError::Taken(format!(
                 "subnet {key} does not have the label `{label}`; add the label to the existing \

@@ -66,14 +66,16 @@ impl Reservation {
         })
     }
 
-    /// Returns the reservations of a host. Those in subnets that no longer exist are left out.
+    /// Returns the reservations of a host. Those in subnets that no longer exist are left out. So are
+    /// RADIUS hosts, because tools delete the reservations that they do not know.
     fn all_of(
         host: &Arc<Host>,
         family: Family,
         globals: &Globals,
         finder: &SubnetFinder,
     ) -> Vec<Reservation> {
-        let Some(whole) = Reservation::whole(host, family, NO_SUBNET, globals) else {
+        let whole = Reservation::whole(host, family, NO_SUBNET, globals);
+        let Some(whole) = whole.filter(|_| host.radius.is_none()) else {
             return Vec::new();
         };
         let named: Option<(HostScope, IpAddr)> = match family {

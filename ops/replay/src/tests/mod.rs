@@ -14,6 +14,9 @@ use crate::fuzz::database;
 use crate::{Attachment, Capture, Replay, Report, Severity};
 use replication_ledger::ReferenceTable;
 
+const RADIUS: &str =
+    "[radius]\nservers = ['192.0.2.30']\nsecret = 's'\nnas_address = '192.0.2.1'\n";
+
 fn replay_with(
     network: &str,
     file: &[u8],

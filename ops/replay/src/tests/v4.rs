@@ -2,7 +2,7 @@
 
 use super::messages::{ACK, DISCOVER, Message4, NAK, OFFER, RELEASE, REQUEST, SERVER};
 use super::recording::{Recording, START_SECONDS};
-use super::{assert_groups, groups, replay, replay_with};
+use super::{RADIUS, assert_groups, groups, replay, replay_with};
 use crate::fuzz::NETWORK;
 use crate::{LeaseCounts, Severity, Verdict};
 use ops_api::leases::LeaseRecord;
@@ -37,6 +37,18 @@ fn other_free_addresses_and_another_server_identifier_are_harmless() {
     assert_eq!((report.verdict, report.totals.compared_ipv4), (Verdict::Match, 6), "{report}");
     assert_eq!(groups(&report, Severity::Harmless), ["free_address (2)"]);
     assert_eq!((report.totals.clients, report.leases.inferred), (2, 0));
+}
+
+#[test]
+fn clients_that_radius_must_authorize_are_unknown() {
+    let network = in_subnet("radius = true") + RADIUS;
+    let mut recording = two_clients();
+    recording.renew(3, 60).add(Message4::new(DISCOVER, 4).packet());
+    let report = replay(&network, &recording.pcap());
+    assert_groups(&report, &[], &["radius (4)"]);
+    assert_eq!(report.verdict, Verdict::Unknown);
+    assert_groups(&with_host(&network, &two_clients(), "10.0.0.50"), &[], &["radius (1)"]);
+    assert_groups(&replay(&format!("{network}access = false"), &two_clients().pcap()), &[], &[]);
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use super::messages::{Message6, lease6};
 use super::recording::Recording;
-use super::{assert_groups, replay, replay_with};
+use super::{RADIUS, assert_groups, replay, replay_with};
 use crate::Verdict;
 use crate::fuzz::NETWORK;
 use server_wire::v6::{MessageType, Writer};
@@ -30,6 +30,16 @@ fn other_free_leases_are_harmless_also_in_a_huge_pool() {
         assert_eq!((report.verdict, report.totals.compared_ipv6), (Verdict::Match, 6), "{report}");
         assert_eq!(report.leases.inferred, 0);
     }
+}
+
+#[test]
+fn clients_that_radius_must_authorize_are_unknown() {
+    let network = network().replace(POOL, &format!("{POOL}\nradius = true")) + RADIUS;
+    let mut recording = two_clients();
+    recording.add(Message6::new(MessageType::SOLICIT, 3, &FIRST).packet());
+    let report = replay(&format!("{network}user_name = 'duid'"), &recording.pcap());
+    assert_groups(&report, &[], &["radius (3)"]);
+    assert_eq!(report.verdict, Verdict::Unknown);
 }
 
 #[test]

@@ -125,6 +125,9 @@ impl<T: LedgerTable> Replay<T> {
             false => self.compare_client4(&case, &old),
         };
         differences.extend(exceeded_limits(&decision, &self.server.ledger.table));
+        if decision.needs_radius() {
+            differences = vec![Difference::of_radius(summary(Some(&old)))];
+        }
         self.findings
             .compared(client, step, differences, || describe(exchange, &request, &decision));
     }
@@ -152,6 +155,9 @@ impl<T: LedgerTable> Replay<T> {
         let new = decode(decision.reply.as_ref());
         self.withdraw_offer4(&decision, new.as_ref());
         let example = || describe(case.exchange, case.request, &decision);
+        if decision.needs_radius() {
+            return self.findings.add(case.client, Difference::of_radius(NO_REPLY), &example(), 1);
+        }
         if decision.reason == DropReason::NotFromClient.as_str() {
             let difference =
                 Difference::new(Cause::IgnoredRelease, decision.reason, NO_REPLY, "ignored");

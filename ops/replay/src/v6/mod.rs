@@ -115,6 +115,9 @@ impl<T: LedgerTable> Replay<T> {
             MessageType::LEASEQUERY => self.compare_leasequery6(&case, &old),
             _ => self.compare_leases6(&case, &old),
         };
+        if decision.needs_radius() {
+            differences = vec![Difference::of_radius(summary(Some(&old)))];
+        }
         differences.extend(self.compare_server_duid(&old));
         self.findings.compared(client, step, differences, || case.describe(&decision));
     }
@@ -173,6 +176,10 @@ impl<T: LedgerTable> Replay<T> {
         let message_type = case.request.message.message_type;
         let ends_leases = matches!(message_type, MessageType::RELEASE | MessageType::DECLINE);
         let decision = self.server.decide6(case.request, case.arrival, ends_leases);
+        if decision.needs_radius() {
+            let example = case.describe(&decision);
+            return self.findings.add(case.client, Difference::of_radius(NO_REPLY), &example, 1);
+        }
         let new = decode(decision.reply.as_ref());
         let offered = new.as_ref().map(Lease::all).unwrap_or_default();
         self.withdraw_offers6(&decision, &offered);

@@ -232,7 +232,11 @@ fn apply(arguments: &ApplyArguments) -> Result<()> {
         true => ConfigEffect::default(),
         false => {
             let path = &format!("{CONFIG_PATH}?dry_run=true");
-            api.put_toml::<ConfigOutcome>(path, &text)?.effect
+            let ConfigOutcome { effect, warnings, .. } = api.put_toml(path, &text)?;
+            // Otherwise, the change itself prints them.
+            let warnings = warnings.iter().filter(|_| arguments.check);
+            warnings.for_each(|warning| eprintln!("warning: {warning}"));
+            effect
         }
     };
     if arguments.check {

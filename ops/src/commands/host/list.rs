@@ -30,13 +30,15 @@ pub(crate) struct ListArguments {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Source {
-    /// The host database and network.toml.
+    /// The host database, network.toml and RADIUS.
     All,
     /// The host database.
     Database,
     /// network.toml.
     #[value(alias = "network.toml")]
     File,
+    /// The subscribers that RADIUS has accepted.
+    Radius,
 }
 
 pub(super) fn run(arguments: ListArguments) -> Result<()> {
@@ -65,6 +67,7 @@ fn with_sources(
         None | Some(Source::All) => "",
         Some(Source::Database) => "&source=database",
         Some(Source::File) => "&source=file",
+        Some(Source::Radius) => "&source=radius",
     };
     match reservation_pages(api, &format!("{query}{selection}"), &mut each) {
         Err(error) if is_not_found(&error) => {}
@@ -78,6 +81,7 @@ fn with_sources(
     match source {
         Some(Source::All | Source::File) => bail!(limitation),
         Some(Source::Database) => {}
+        Some(Source::Radius) => return Ok(()),
         None => eprintln!("note: {limitation}"),
     }
     let listed =

@@ -38,7 +38,7 @@ pub(crate) enum Command {
     },
     /// Show a host reservation as JSON
     Show(ShowArguments),
-    /// List the reservations in the host database and in network.toml
+    /// List the reservations in the host database, in network.toml and from RADIUS
     List(ListArguments),
     /// Remove a host reservation. The client keeps the reserved address until its next renewal
     Remove {
@@ -55,7 +55,7 @@ pub(crate) enum Command {
     Rollback(RollbackArguments),
     /// Import host reservations from a file. Importing the same file again changes nothing
     Import(ImportArguments),
-    /// Print all host reservations in a format that `host import` can read
+    /// Print the host reservations, except those from RADIUS, in a format that `host import` can read
     Export(ExportArguments),
 }
 

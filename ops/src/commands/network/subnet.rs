@@ -103,6 +103,9 @@ struct ValueArguments {
     /// only if the relay agent's address is outside the subnet. Can be repeated
     #[arg(long = "relay", value_name = "ADDRESS")]
     relays: Vec<String>,
+    /// Whether RADIUS authorizes and accounts for the subnet's clients
+    #[arg(long, value_name = "true|false", num_args = 0..=1, default_missing_value = "true")]
+    radius: Option<bool>,
 }
 
 #[derive(Debug, Args)]
@@ -248,6 +251,7 @@ impl ValueArguments {
         set_text(&mut entry.name, self.name.as_deref());
         set_text(&mut entry.note, self.note.as_deref());
         set_text(&mut entry.network, self.network.as_deref());
+        entry.radius = self.radius.or(entry.radius);
         set_number(&mut entry.id, self.id.as_deref(), "--id")?;
         set_number(&mut entry.vlan, self.vlan.as_deref(), "--vlan")?;
         self.reply.change(family, &mut entry.options, &mut entry.lease, &mut entry.boot)

@@ -47,16 +47,35 @@ function showNew(view) {
 }
 
 /** @param {Host} host */
-function readOnlySettings(host) {
-  const { label } = session;
+function settingsCard(host) {
   const settings = Object.values(SETTINGS);
+  return card(
+    { title: "Settings" },
+    facts(settings.map((it) => [it.label, settingText(it, host)])),
+  );
+}
+
+/** @param {Host} host */
+function readOnlySettings(host) {
+  if (host.radius) return radiusSettings(host);
+  const { label } = session;
   return [
     label &&
       notice(
         "info",
         `You can only change reservations that are restricted to a subnet with the label ${label}.`,
       ),
-    card({ title: "Settings" }, facts(settings.map((it) => [it.label, settingText(it, host)]))),
+    settingsCard(host),
+  ];
+}
+
+/** @param {Host} host */
+function radiusSettings(host) {
+  const text = "This host comes from RADIUS. To change it, edit the RADIUS database.";
+  return [
+    notice("info", text),
+    (host.radius?.ignored ?? []).map((part) => notice("warning", `Not used: ${part}.`)),
+    settingsCard(host),
   ];
 }
 

@@ -12,7 +12,6 @@ import { deleteHosts, editHosts } from "./bulk.js";
 import { BATCH_SIZE } from "./host.js";
 import { loadPermissions } from "./requests.js";
 import { HostSelection } from "./selection.js";
-import { isInFile } from "./sources.js";
 import { COLUMNS, KINDS, SOURCE_FILTER, ofHost, reservationList } from "./table.js";
 
 /** @import { Host } from "./host.js" */
@@ -59,7 +58,9 @@ export default function reservationsScreen(view) {
   const permissions = view.load(loadPermissions);
   /** @param {Api["ListedReservation"][]} rows */
   const permitted = (rows = []) =>
-    rows.filter((row) => !isInFile(row) && permissions.data?.(row.host)).map(({ host }) => host);
+    rows
+      .filter(({ source, host }) => source === "database" && permissions.data?.(host))
+      .map(({ host }) => host);
   /** @type {HostSelection} */
   const selection = new HostSelection(() => permitted(list.page.data?.items), view.redraw);
   const list = reservationList(view, {
@@ -80,8 +81,8 @@ export default function reservationsScreen(view) {
   }
 
   view.show(() => {
-    const isFileOnly = view.params.get("source") === "file";
-    const hasBar = canChange && !isFileOnly && Boolean(list.page.data?.items.length);
+    const hasDatabase = (view.params.get("source") || "database") === "database";
+    const hasBar = canChange && hasDatabase && Boolean(list.page.data?.items.length);
     return [
       pageHeader("Reservations", { actions: canChange && pageActions() }),
       card({}, list.render(hasBar && selectionBar(selection, selectAll))),

@@ -35,13 +35,14 @@ export function saveHost(host) {
  */
 export async function loadPermissions(signal) {
   const { label } = session;
-  if (!label) return () => hasRole("operate");
+  if (!label) return (host) => hasRole("operate") && !host.radius;
   const query = { text: label, limit: LARGEST_PAGE };
   const { items } = await api.get("/v1/utilization", { query, signal });
   const labelled = items.filter(({ labels }) => labels.includes(label));
   const own = new Set(labelled.map(({ prefix, vpn }) => [prefix, vpn].join()));
   return (host) => {
     const subnets = subnetsOf(host);
+    if (host.radius) return false;
     return subnets.length > 0 && subnets.every((prefix) => own.has([prefix, host.vpn].join()));
   };
 }

@@ -1,4 +1,4 @@
-// The two sources of reservations: the host database and network.toml.
+// The sources of reservations: the host database, network.toml and RADIUS.
 
 import { api } from "../../lib/api.js";
 import { tabHref } from "../configuration/links.js";
@@ -10,6 +10,7 @@ import { addressesOf, subnetsOf } from "./host.js";
 export const SOURCES = /** @type {const} */ ([
   ["database", "Host database"],
   ["file", "network.toml"],
+  ["radius", "RADIUS"],
 ]);
 
 /** @param {Reservation} reservation */
@@ -23,7 +24,7 @@ export const editorHref = ({ host }) =>
   tabHref("editor", { prefix: subnetsOf(host)[0], vpn: host.vpn, reserved: addressesOf(host)[0] });
 
 /**
- * Loads a page of both sources. It is always sorted, because only then does the member count them.
+ * Loads a page of all sources. It is always sorted, because only then does the member count them.
  * @param {Query} query
  * @param {AbortSignal} signal
  */

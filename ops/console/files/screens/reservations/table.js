@@ -121,7 +121,10 @@ export const COLUMNS = [
   {
     title: "Source",
     sort: "source",
-    cell: (row) => (isInFile(row) ? link(editorHref(row), "network.toml") : "Host database"),
+    cell: (row) =>
+      isInFile(row)
+        ? link(editorHref(row), "network.toml")
+        : SOURCES.find(([source]) => source === row.source)?.[1],
   },
 ];
 
@@ -136,13 +139,16 @@ export const SOURCE_FILTER = {
  * An export can be imported again, which fails for the reservations that network.toml defines.
  * @param {Record<string, string | undefined>} filters
  */
-const exportScope = (filters) =>
-  filters.source
-    ? { filters }
-    : {
-        filters: { ...filters, source: "database" },
-        note: "To export the reservations in network.toml, select that source.",
-      };
+function exportScope(filters) {
+  const database = { ...filters, source: "database" };
+  if (filters.source === "radius")
+    return { filters: database, note: "Only the host database can be exported, not RADIUS hosts." };
+  if (filters.source) return { filters };
+  return {
+    filters: database,
+    note: "To export the reservations in network.toml, select that source.",
+  };
+}
 
 /**
  * @param {View} view

@@ -207,6 +207,7 @@ export function readFields(kind, initial, data) {
 export function otherSettings(entry) {
   const settings = {
     "shared network": entry.network,
+    RADIUS: entry.radius,
     "allocation strategy": entry.allocation,
     "client handling": entry.clients,
     "network boot": entry.boot,

@@ -191,7 +191,10 @@ impl Search<'_> {
         let (table, mut hosts) = (view.hosts(), Vec::<&Host>::new());
         let mut reserved: Vec<_> = bindings.iter().map(|binding| binding.address).collect();
         for key in keys {
-            let mut add = |key| hosts.extend(table.with_key(key).map(|host| &**host));
+            let mut add = |key| {
+                let found = table.with_key(key).chain(table.radius().with_key(key));
+                hosts.extend(found.map(|host| &**host));
+            };
             match key {
                 HistoryKey::Hardware(hardware) => add(HostKey::Hardware(hardware)),
                 HistoryKey::Duid(duid) => add(HostKey::Duid(duid)),

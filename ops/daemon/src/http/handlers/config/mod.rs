@@ -87,7 +87,7 @@ pub(crate) struct Changed {
     pub(crate) tag: String,
     pub(crate) outcome: ConfigOutcome,
     pub(crate) warnings: Vec<Problem>,
-    /// The warnings of [`SideEffects`].
+    /// The warnings of [`side_effects`].
     pub(crate) side_effects: Vec<String>,
     /// `None` for a dry run.
     pub(crate) activation: Option<Activation>,
@@ -99,6 +99,7 @@ impl Changed {
         if let Some(activation) = self.activation {
             self.outcome.warnings = activation.wait(&api.backend, api.activation_limit).await;
         }
+        self.outcome.warnings.append(&mut self.side_effects);
         tagged(&self.tag, self.outcome)
     }
 }
@@ -188,10 +189,11 @@ pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Changed, ApiErro
     clashes::check_keys(api, &settings)?;
     check_reservations(api, &text, &settings)?;
     check_subnet_ids(api, &settings)?;
-    let side_effects = match &new.side_effects {
+    let mut side_effects = match &new.side_effects {
         Some(wanted) => wanted.check(api, &settings, new.dry_run).await?,
         None => Vec::new(),
     };
+    side_effects.extend(side_effects::lost_authorization(api, &settings));
     let tag = ops_config::revision_tag(&before);
     let now = runtime::now();
     let changed = |tag, revision, effect, activation: Option<Activation>| {

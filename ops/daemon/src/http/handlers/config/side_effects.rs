@@ -145,6 +145,30 @@ fn covered_members(api: &Api, new: &Settings) -> Vec<String> {
     newly_in_pool(api, new, addresses.into_iter()).into_iter().map(warning).collect()
 }
 
+/// Warns of subnets that remain, but whose clients RADIUS no longer authorizes.
+pub(super) fn lost_authorization(api: &Api, new: &Settings) -> Option<String> {
+    let subnets = |settings: &Settings, is_authorized: bool| -> BTreeSet<(VpnNumber, HostScope)> {
+        let has_access = settings.radius.as_ref().is_some_and(|radius| !radius.servers.is_empty());
+        let ipv4 = (settings.subnets.iter())
+            .filter(|subnet| is_authorized == (has_access && subnet.clients.uses_radius))
+            .map(|subnet| (subnet.vpn.number(), subnet.prefix.into()));
+        let ipv6 = (settings.ipv6.subnets.iter())
+            .filter(|subnet| is_authorized == (has_access && subnet.clients.uses_radius))
+            .map(|subnet| (subnet.vpn.number(), subnet.prefix.into()));
+        ipv4.chain(ipv6).collect()
+    };
+    let authorized = api.backend.read(|view| subnets(&view.globals().settings, true));
+    authorized.first()?;
+    let lost = &authorized & &subnets(new, false);
+    let (_, first) = lost.first()?;
+    let others =
+        if lost.len() > 1 { format!(" and {} more", lost.len() - 1) } else { String::new() };
+    Some(format!(
+        "this change turns RADIUS authorization off in {first}{others}, so any client can get a \
+         lease there"
+    ))
+}
+
 /// Finds a host whose subnet is gone. It would count again for whoever gets that prefix next.
 fn left_host(api: &Api, new: &Settings) -> Option<String> {
     let prefixes = |settings: &Settings| -> BTreeSet<(VpnNumber, HostScope)> {
@@ -159,7 +183,8 @@ fn left_host(api: &Api, new: &Settings) -> Option<String> {
             .backend
             .read(|view| view.hosts().after(after.as_deref()).take(SCAN_LEN).cloned().collect());
         after = Some(portion.last()?.name.clone());
-        for host in portion {
+        // RADIUS hosts are removed automatically.
+        for host in portion.iter().filter(|host| host.radius.is_none()) {
             if let Some(prefix) = host.scopes().find(|it| gone.contains(&(host.vpn, *it))) {
                 return Some(format!(
                     "the host reservations in {prefix} would remain, and would apply to any future \

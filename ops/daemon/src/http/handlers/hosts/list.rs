@@ -85,10 +85,13 @@ pub(crate) enum HostKind {
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::get(HOSTS_PATH, "Lists the host reservations, sorted by name")
-            .query::<HostQuery>()
-            .returns::<HostPage>()
-            .route(Read, list),
+        Operation::get(
+            HOSTS_PATH,
+            "Lists the host reservations except those from RADIUS, sorted by name",
+        )
+        .query::<HostQuery>()
+        .returns::<HostPage>()
+        .route(Read, list),
         reservations::route(),
     ]
 }
@@ -109,7 +112,8 @@ async fn list(
     hosts.truncate(limit);
     Ok(Json(api.backend.read(|view| {
         let items = hosts.iter().map(|host| ops_config::host_entry(host, view.globals()));
-        HostPage { items: items.collect(), next, total: view.hosts().len() as u64 }
+        let total = view.hosts().len() - view.hosts().radius().len();
+        HostPage { items: items.collect(), next, total: total as u64 }
     })))
 }
 
@@ -151,7 +155,9 @@ fn find(
 ) -> Vec<Arc<Host>> {
     let texts = spellings(&query.search);
     let is_wanted = |host: &Arc<Host>| {
-        query.kind.is_none_or(|kind| kind.has(host))
+        // Callers export these hosts, and remove those that they do not know.
+        host.radius.is_none()
+            && query.kind.is_none_or(|kind| kind.has(host))
             && query.label.as_ref().is_none_or(|label| host.has_label(label))
             && (texts.is_empty() || has_text(host, &texts))
     };

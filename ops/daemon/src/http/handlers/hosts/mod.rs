@@ -343,6 +343,16 @@ async fn commit_changes(
     Ok(Json(outcome))
 }
 
+/// Warns that the removal of a RADIUS host does not lock its subscriber out.
+fn radius_removal_warning(changes: &[HostChange], view: &impl LedgerView) -> Option<String> {
+    let mut known = changes.iter().filter_map(|change| view.hosts().get(&change.name));
+    let name = &known.find(|host| host.radius.is_some())?.name;
+    Some(format!(
+        "{name} came from RADIUS, and is created again if RADIUS accepts the subscriber at its next \
+         message; to end the service, reject the subscriber in the RADIUS database"
+    ))
+}
+
 async fn commit_part(
     api: &Api,
     Origin { change, label, .. }: Origin,
@@ -352,12 +362,14 @@ async fn commit_part(
         api.backend.read(|view| label_limit::confine(&mut hosts, &label, view))?;
     }
     let asked = hosts.clone();
+    let radius_warning = api.backend.read(|view| radius_removal_warning(&asked, view));
     match commit(api, Command::ChangeHosts { change, hosts }).await? {
         Outcome::Refused(refusal) => Err(obstacle::explained(api, &asked, refusal)),
         Outcome::Done { count } => {
             let occupied = occupied::addresses(api, &asked);
             let occupied6 = occupied::leases6(api, &asked);
-            let warnings = occupied::unassignable(api, &asked);
+            let mut warnings = occupied::unassignable(api, &asked);
+            warnings.extend(radius_warning);
             let hosts = asked.into_iter().filter_map(|change| Some(*change.host?));
             blocked::end_leases(api, hosts.filter(|host| host.is_blocked).collect()).await?;
             Ok(HostOutcome { changed: count, occupied, occupied6, warnings })

@@ -209,7 +209,8 @@ impl<T> Changer<T> {
         self.api.backend.read(|view| {
             let subnets = view.globals().settings.subnets.iter();
             let warnings = subnets.filter_map(|subnet| {
-                let (_, host): (VpnAddress, _) = view.hosts().within(subnet.range()).next()?;
+                let (_, host): (VpnAddress, _) =
+                    view.hosts().within(subnet.range()).find(|(_, host)| host.radius.is_none())?;
                 let vpn = ops_config::vpn_text(&subnet.vpn);
                 let name =
                     ops_config::edit::SubnetName::new(&subnet.prefix.to_string(), vpn.as_deref());

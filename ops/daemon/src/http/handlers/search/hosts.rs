@@ -77,7 +77,8 @@ fn search(api: &Api, query: &HostSearch) -> Result<FoundHostPage, ApiError> {
     let vpn = super::vpn(api, query.vpn.as_deref())?;
     let mut ranking = super::ranking(query.after.as_deref(), query.descending, query.limit)?;
     let is_wanted = |host: &&Arc<Host>| {
-        vpn.is_none_or(|vpn| vpn == host.vpn)
+        host.radius.is_none()
+            && vpn.is_none_or(|vpn| vpn == host.vpn)
             && subnet.is_none_or(|subnet| is_within(host, subnet))
             && query.kind.is_none_or(|kind| kind.has(host))
             && terms.iter().all(|term| has_term(host, term, &makers))

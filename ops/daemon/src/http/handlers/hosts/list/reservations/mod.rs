@@ -32,7 +32,7 @@ use std::sync::Arc;
 /// How often network.toml is read if a new revision is applied during each attempt.
 const FILE_ATTEMPTS: usize = 3;
 
-/// A reservation of either source. Those of network.toml are converted to hosts without a name.
+/// A reservation of any source. Those of network.toml are converted to hosts without a name.
 struct Row {
     source: Source,
     host: Arc<Host>,
@@ -41,7 +41,7 @@ struct Row {
 pub(super) fn route() -> Route {
     Operation::get(
         RESERVATIONS_PATH,
-        "Lists the reservations in network.toml and in the host database",
+        "Lists the reservations in network.toml, in the host database and from RADIUS",
     )
     .query::<ReservationQuery>()
     .returns::<ReservationPage>()
@@ -57,7 +57,7 @@ fn list(backend: &RunningMember, query: &ReservationQuery) -> Result<Reservation
         after.map_err(|_| bad_request("after: use the `next` value from the previous page"))?;
     let search = Search { backend, query, filter: Filter::new(backend, query)?, after };
     let mut ranking = search.rank_file();
-    if query.includes(Source::Database) {
+    if query.includes(Source::Database) || query.includes(Source::Radius) {
         search.rank_database(&mut ranking);
     }
     let page = ranking.finish();
@@ -93,7 +93,7 @@ impl Search<'_> {
         }
         for _ in 0..FILE_ATTEMPTS {
             ranking = empty();
-            if file::scan(self.backend, |hosts| self.offer(&mut ranking, Source::File, hosts)) {
+            if file::scan(self.backend, |hosts| self.offer(&mut ranking, |_| Source::File, hosts)) {
                 break;
             }
         }
@@ -102,9 +102,14 @@ impl Search<'_> {
 
     fn rank_database(&self, ranking: &mut Ranking<Row>) {
         if let Some(key) = self.filter.key.as_ref().and_then(HostKey::of) {
-            let hosts: Vec<_> =
-                self.backend.read(|view| view.hosts().with_key(key).cloned().collect());
-            return self.offer(ranking, Source::Database, &hosts);
+            let hosts: Vec<_> = self.backend.read(|view| {
+                view.hosts()
+                    .with_key(key)
+                    .chain(view.hosts().radius().with_key(key))
+                    .cloned()
+                    .collect()
+            });
+            return self.offer(ranking, Source::of, &hosts);
         }
         let mut after = self.last_name().map(Box::<str>::from);
         // The rows of an unsorted list arrive in order, so the rest need not be read.
@@ -114,13 +119,20 @@ impl Search<'_> {
             });
             let Some(last) = hosts.last() else { return };
             after = Some(last.name.clone());
-            self.offer(ranking, Source::Database, &hosts);
+            self.offer(ranking, Source::of, &hosts);
         }
     }
 
-    fn offer(&self, ranking: &mut Ranking<Row>, source: Source, hosts: &[Arc<Host>]) {
+    fn offer(
+        &self,
+        ranking: &mut Ranking<Row>,
+        source_of: fn(&Host) -> Source,
+        hosts: &[Arc<Host>],
+    ) {
         let (mut key, order) = (Vec::new(), self.query.order());
-        for host in hosts.iter().filter(|host| self.filter.admits(host)) {
+        let included = hosts.iter().filter(|host| self.query.includes(source_of(host)));
+        for host in included.filter(|host| self.filter.admits(host)) {
+            let source = source_of(host);
             order::write_key(&mut key, order, source, host);
             ranking.offer(&key, || Row { source, host: host.clone() });
         }
@@ -132,6 +144,7 @@ impl Row {
         let entry = ops_config::host_entry(&self.host, globals);
         let (source, host) = match self.source {
             Source::Database => (ReservationSource::Database, entry),
+            Source::Radius => (ReservationSource::Radius, entry),
             Source::File => (ReservationSource::File, HostEntry { version: None, ..entry }),
         };
         let expression = self.host.keys.iter().find_map(|key| match key {

@@ -33,9 +33,10 @@ pub(super) fn write_key(key: &mut Vec<u8>, order: Option<Order>, source: Source,
         key.truncate(VALUE_LEN_MAX);
         key.push(0);
     }
-    key.push(source as u8);
+    // RADIUS hosts share the names, and thus the order, of the database.
+    key.push(if source == Source::File { Source::File } else { Source::Database } as u8);
     match source {
-        Source::Database => key.extend(host.name.as_bytes()),
+        Source::Database | Source::Radius => key.extend(host.name.as_bytes()),
         Source::File => {
             key.extend(host.vpn.0.to_be_bytes());
             push_addresses(key, host);
@@ -59,7 +60,11 @@ fn push_value(key: &mut Vec<u8>, order: Order, source: Source, host: &Host) {
         }
         Order::Address => return push_addresses(key, host),
         Order::Source => {
-            key.push(u8::from(source == Source::File));
+            key.push(match source {
+                Source::Database => 0,
+                Source::File => 1,
+                Source::Radius => 2,
+            });
             title(host)
         }
         Order::Name => title(host),

@@ -2,6 +2,7 @@
 
 use super::order::Order;
 use crate::http::handlers::hosts::list::{HostKind, page_len};
+use replication_ledger::Host;
 use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
 
@@ -9,7 +10,7 @@ use utoipa::{IntoParams, ToSchema};
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub(super) struct ReservationQuery {
-    /// Return only the reservations of this source. By default, both are included.
+    /// Return only the reservations of this source. By default, all are included.
     #[param(inline)]
     source: Option<Source>,
     /// Return only reservations whose name starts with this text. For those in network.toml, the
@@ -67,6 +68,14 @@ pub(super) struct ReservationQuery {
 pub(super) enum Source {
     File,
     Database,
+    Radius,
+}
+
+impl Source {
+    /// Returns the source of a host in the ledger.
+    pub(super) fn of(host: &Host) -> Source {
+        if host.radius.is_some() { Source::Radius } else { Source::Database }
+    }
 }
 
 impl ReservationQuery {

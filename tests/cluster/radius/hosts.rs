@@ -1,0 +1,59 @@
+//! RADIUS hosts among the operator's hosts.
+
+use super::{mac, network, put, shows};
+use anyhow::{Context, Result, ensure};
+use serde_json::{Value, json};
+use tests::client::Client;
+use tests::cluster::Cluster;
+use tests::radius::RadiusServer;
+use tests::radius::attribute::{FRAMED_IP_ADDRESS, FRAMED_POOL};
+
+#[test]
+fn they_are_listed_but_never_exported_changed_or_pruned() -> Result<()> {
+    let radius = RadiusServer::start()?;
+    radius.accept(&mac(1), &[(FRAMED_IP_ADDRESS, &[10, 16, 9, 9]), (FRAMED_POOL, b"gold")]);
+    let cluster = Cluster::start6(1, false, &network(&[&radius], ""))?;
+    let (member, relay) = (&cluster.members[0], cluster.relay(1, 0)?);
+    let address = || anyhow::Ok(Client::new(1).obtain(&relay)?.yiaddr.to_string());
+    ensure!(address()? == "10.16.9.9");
+    member.succeed(&["host", "add", "zebra", "--mac", &mac(2)])?;
+
+    let list = |filter: &[&str]| -> Result<Vec<Value>> {
+        let command = [&["host", "list", "--output", "json"], filter].concat();
+        Ok(serde_json::from_str(&member.succeed(&command)?)?)
+    };
+    let sources = |filter: &[&str]| -> Result<Value> {
+        Ok(list(filter)?.iter().map(|row| row["source"].clone()).collect())
+    };
+    ensure!(sources(&["--source", "all"])? == json!(["radius", "database"]));
+    ensure!(sources(&["--source", "database"])? == json!(["database"]));
+    ensure!(sources(&["--source", "all", "--mac", &mac(1)])? == json!(["radius"]));
+    let listed = list(&["--source", "radius"])?;
+    let name = listed[0]["host"]["name"].as_str().context("no name")?;
+    shows(member, &["host", "show", name], &["\"radius\": {", "pool gold: there is no"])?;
+    shows(member, &["subscriber", "--mac", &mac(1)], &[name])?;
+    for text in [member.succeed(&["host", "export"])?, member.get("/v1/hosts")?.1] {
+        ensure!(text.contains("zebra") && !text.contains(name), "{text}");
+    }
+    ensure!(member.get("/v1/hosts")?.1.contains("\"total\":1"));
+
+    let revision = listed[0]["host"]["version"].as_str().and_then(|text| text.split_once('-'));
+    let file = cluster.folder().join("hosts.jsonl").display().to_string();
+    std::fs::write(&file, json!({ "name": name, "mac": mac(1) }).to_string())?;
+    for command in [
+        &["host", "set", name, "--note", "mine"][..],
+        &["host", "rollback", name, revision.context("no version")?.1],
+        &["host", "import", &file, "--replace"],
+    ] {
+        shows(member, command, &["comes from RADIUS, and is read-only"])?;
+    }
+    put(member, "/v1/labels/netbox/hosts", &json!([]))?;
+    ensure!(list(&["--source", "radius"])? == listed);
+
+    shows(member, &["host", "remove", name], &["removed", "is created again"])?;
+    ensure!(list(&["--source", "radius"])?.is_empty());
+    ensure!(address()? == "10.16.9.9");
+    member.succeed(&["host", "add", "mine", "--mac", &mac(1), "--address", "10.16.9.10"])?;
+    ensure!(address()? == "10.16.9.10");
+    Ok(())
+}
