@@ -40,6 +40,12 @@ pub const LIFETIME_DAYS_MAX: u32 = 3650;
 pub const OPTION6_LEN_MAX: usize = 1024;
 /// The most reserved prefixes of one host.
 pub const HOST_PREFIXES_MAX: usize = 16;
+/// The maximum number of RADIUS servers for access or accounting. A request may need a socket for each.
+pub const RADIUS_SERVERS_MAX: usize = 4;
+/// The longest RADIUS secret or User-Password in bytes (RFC 2865 section 5.2).
+pub const RADIUS_SECRET_LEN_MAX: usize = 128;
+/// The longest value of a RADIUS attribute in bytes (RFC 2865 section 5).
+pub const RADIUS_ATTRIBUTE_LEN_MAX: usize = 253;
 
 const _: () = assert!(
     KEYS_MAX <= KeyDefinition::COUNT_MAX

@@ -33,6 +33,8 @@ pub(crate) struct Network {
     pub(crate) comments: BTreeMap<FileLine, String>,
     /// The prefixes of leasequery requestors.
     pub(crate) requestors: Vec<String>,
+    /// The origin and the keys of `[radius]`.
+    pub(crate) radius: Option<(FileLine, Vec<(&'static str, Value)>)>,
     pub(crate) ipv6: Option<Network6>,
 }
 
@@ -64,6 +66,7 @@ pub(crate) struct Subnet {
     pub(crate) network: Option<String>,
     pub(crate) relays: Vec<Ipv4Addr>,
     pub(crate) allocation: Option<&'static str>,
+    pub(crate) uses_radius: bool,
     pub(crate) parameters: Parameters,
     pub(crate) pools: Vec<Pool>,
     pub(crate) reservations: Vec<Reservation>,
@@ -221,6 +224,7 @@ impl Network {
         }
         self.ipv6.iter().for_each(|ipv6| ipv6.write(&mut writer));
         self.dns.write(&mut writer);
+        self.radius.iter().for_each(|(place, keys)| writer.section("[radius]", place, keys));
         let mut text = writer.text;
         if !self.requestors.is_empty() {
             text.push('\n');
@@ -301,6 +305,7 @@ impl Subnet {
             network: None,
             relays: Vec::new(),
             allocation: None,
+            uses_radius: false,
             parameters: Parameters::default(),
             pools: Vec::new(),
             reservations: Vec::new(),
@@ -348,6 +353,7 @@ impl Subnet {
         if let Some(allocation) = self.allocation {
             keys.push(("allocation", json!(allocation)));
         }
+        keys.extend(self.uses_radius.then_some(("radius", json!(true))));
         keys.extend(self.parameters.tables(writer.definitions));
         writer.section("[[subnet]]", &self.place, &keys);
         writer.cases("subnet.when", &self.parameters);

@@ -1,5 +1,6 @@
 //! `[radius]`, and the key `radius` of subnets.
 
+use crate::limits::{RADIUS_ATTRIBUTE_LEN_MAX, RADIUS_SECRET_LEN_MAX, RADIUS_SERVERS_MAX};
 use crate::secrets::refuse_hidden;
 use crate::value;
 use ops_config_file::{ConfigValue, Section};
@@ -11,12 +12,6 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 /// The port of Access-Requests (RFC 2865 section 3). Accounting uses the next one.
 const ACCESS_PORT: u16 = 1812;
-/// Each request may need a socket for each server.
-const RADIUS_SERVERS_MAX: usize = 4;
-/// The longest User-Password (RFC 2865 section 5.2).
-const PASSWORD_LEN_MAX: usize = 128;
-/// The longest value of an attribute (RFC 2865 section 5).
-const ATTRIBUTE_LEN_MAX: usize = 253;
 const RECHECK_SECONDS_DEFAULT: u32 = 3600;
 const REJECT_LIMIT_PERCENT_DEFAULT: u8 = 30;
 const INTERIM_SECONDS_DEFAULT: u32 = 3600;
@@ -158,8 +153,8 @@ fn next_port(server: SocketAddr) -> SocketAddr {
 fn secret_text(text: &str) -> Result<Octets, String> {
     refuse_hidden(text)?;
     match text.len() {
-        1..=PASSWORD_LEN_MAX => Ok(text.as_bytes().into()),
-        _ => Err(format!("must be 1 to {PASSWORD_LEN_MAX} bytes long")),
+        1..=RADIUS_SECRET_LEN_MAX => Ok(text.as_bytes().into()),
+        _ => Err(format!("must be 1 to {RADIUS_SECRET_LEN_MAX} bytes long")),
     }
 }
 
@@ -170,8 +165,8 @@ fn ip_address(text: &str) -> Result<IpAddr, String> {
 
 fn identifier(text: &str) -> Result<String, String> {
     match text.len() {
-        1..=ATTRIBUTE_LEN_MAX => Ok(text.to_owned()),
-        _ => Err(format!("must be 1 to {ATTRIBUTE_LEN_MAX} bytes long")),
+        1..=RADIUS_ATTRIBUTE_LEN_MAX => Ok(text.to_owned()),
+        _ => Err(format!("must be 1 to {RADIUS_ATTRIBUTE_LEN_MAX} bytes long")),
     }
 }
 

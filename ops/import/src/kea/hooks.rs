@@ -11,6 +11,7 @@ const PING_TIMEOUT: &str = "100ms";
 
 impl Importer<'_> {
     pub(super) fn hooks(&mut self, server: KeaObject<'_>) {
+        let mut radius = None;
         for hook in server.objects("hooks-libraries") {
             let parameters = hook.object("parameters");
             let network = &mut self.out.network;
@@ -33,9 +34,11 @@ impl Importer<'_> {
                     parameters.into_iter().for_each(|own| self.flex_option(own))
                 }
                 ("libdhcp_limits", _) => self.has_limits = true,
+                ("libdhcp_radius", _) if radius.is_none() => radius = Some(hook),
                 _ => report_library(hook, self.report),
             }
         }
+        radius.into_iter().for_each(|hook| self.radius(server, hook));
     }
 }
 
@@ -48,7 +51,7 @@ pub(super) fn report_library(hook: KeaObject<'_>, report: &mut ImportReport) {
 }
 
 /// Returns the file name without its extension.
-fn library_name(hook: KeaObject<'_>) -> &str {
+pub(super) fn library_name(hook: KeaObject<'_>) -> &str {
     let path = hook.text("library").unwrap_or_default();
     let file = path.rsplit_once('/').map_or(path, |(_, file)| file);
     file.split_once('.').map_or(file, |(name, _)| name)

@@ -20,6 +20,7 @@ mod layers;
 mod leases;
 mod object;
 mod options;
+mod radius;
 mod templates;
 mod timers;
 mod v4;
@@ -57,6 +58,7 @@ struct Output {
     hosts: Vec<Host>,
     generated: GeneratedClasses,
     dns: DnsUse,
+    radius: Option<radius::RadiusHook>,
 }
 
 /// Converts the section `Dhcp4` or `Dhcp6`.
@@ -134,6 +136,7 @@ pub(crate) fn import(
         }
         (network6, beside)
     });
+    radius::join(&mut out, ipv6.as_mut(), &mut report);
     let daemon = dns::read_daemon(sections("DhcpDdns"), sources, &mut report);
     dns::distribute(daemon, &mut out, ipv6.as_mut().map(|(_, beside)| beside), &mut report);
     if let Some((mut network6, beside)) = ipv6 {

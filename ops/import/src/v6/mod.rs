@@ -57,6 +57,7 @@ pub(crate) struct Subnet6 {
     pub(crate) network: Option<String>,
     pub(crate) relays: Vec<Ipv6Addr>,
     pub(crate) interface_id: Option<String>,
+    pub(crate) uses_radius: bool,
     /// Its settings, and those of its shared network.
     pub(crate) parameters: Parameters6,
     pub(crate) pools: Vec<Pool6>,
@@ -147,6 +148,7 @@ impl Subnet6 {
             network: None,
             relays: Vec::new(),
             interface_id: None,
+            uses_radius: false,
             parameters: Parameters6::default(),
             pools: Vec::new(),
             prefix_pools: Vec::new(),
@@ -187,6 +189,7 @@ impl Subnet6 {
             ("prefix_pools", json!(self.prefix_pools)),
             ("relays", json!(self.relays)),
             ("interface_ids", self.interface_id.iter().map(interface_id).collect()),
+            ("radius", json!(self.uses_radius.then_some(true))),
             self.parameters.cases(),
         ]);
         keys.extend(self.parameters.tables());

@@ -1,6 +1,6 @@
 //! The hook libraries that are not translated, and their parameters.
 
-use super::{CONTROL_API, DDNS_TUNING, HISTORY, METRICS, RADIUS};
+use super::{CONTROL_API, DDNS_TUNING, HISTORY, METRICS};
 use super::{Rule, changed, missing, unneeded};
 
 pub(super) static UNKNOWN: Rule = missing(
@@ -73,6 +73,5 @@ pub(super) const RULES: &[Rule] = &[
          \"gss-tsig\"`, `principal` and `password`. In each secure [[dns.zone]], set `key` to its \
          name, and write each server as `{ address = \"…\", host = \"…\" }`.",
     ),
-    missing("libdhcp_radius", RADIUS),
     missing("libdhcp_ddns_tuning", DDNS_TUNING),
 ];

@@ -80,8 +80,8 @@ const LIMITS: &str = "To limit the number of leases, set `addresses`, `addresses
     in a [[class]]. To limit request rates, set `rates` in a subnet's `clients` section.";
 const DDNS_TUNING: &str = "To compute DNS names from the request, set `name = { compute = … }` in \
     `[clients.dns]` (see docs/reference/values.md). To name one client, set `hostname` in hosts.jsonl.";
-const RADIUS: &str = "RADIUS is not supported. Add a reservation to hosts.jsonl for each client \
-    that is defined in RADIUS.";
+const RADIUS: &str = "Cached RADIUS attributes are not imported, and a client with a reservation is \
+    served without asking RADIUS. Remove this host from hosts.jsonl if RADIUS should decide.";
 const HISTORY: &str = "Leasehold writes no forensic log. `leasehold lease history` shows which \
     client held an address, in all subnets. Set `keep` in `[history]` to the retention period \
     that you need; the default is 7 days.";

@@ -5,6 +5,7 @@ mod completeness;
 mod expressions;
 mod hooks;
 mod options;
+mod radius;
 mod settings;
 
 use crate::fixture::{Texts, check_pieces, shown};
