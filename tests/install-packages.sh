@@ -12,6 +12,7 @@
 #   console     the browser that tests the console
 #   kea-api     Kea with its control agent and kea-shell
 #   netbox      the databases of NetBox
+#   radius      FreeRADIUS
 #   kerberos, samba  BIND, MIT Kerberos and Samba, for the tests of GSS-TSIG
 #   profiles    llvm-profdata, for ops/deploy/build.sh
 #   rpm         the packaging tools and the image's Kerberos library, for ops/deploy/package.sh
@@ -222,6 +223,7 @@ find_missing() {
       node) have npm || need_debian_packages nodejs npm ;;
       monitoring) need_debian_packages prometheus ;;
       netbox) need_debian_packages iproute2 postgresql libpq-dev redis-server ;;
+      radius) need_debian_packages iproute2 nftables freeradius freeradius-utils python3 ;;
       *)
         sed -n '2,/^set -eu/p' "$0" | sed '$d; s/^# \{0,1\}//' >&2
         exit 2

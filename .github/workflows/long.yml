@@ -41,6 +41,7 @@ jobs:
           - browser
           - screens
           - kea-api
+          - radius
           - alerts
           - schemathesis
           - netbox

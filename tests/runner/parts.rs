@@ -233,6 +233,13 @@ pub(crate) const PARTS: &[Part] = &[
         ..SYSTEM
     },
     Part {
+        name: "radius",
+        about: "RADIUS access and accounting with FreeRADIUS",
+        steps: &[Script("radius", "tests/radius/run.py")],
+        packages: &["radius"],
+        ..SYSTEM
+    },
+    Part {
         name: "scripts",
         about: "lease scripts under dnsmasq, Kea and Leasehold; netbox-sync.py with a mock NetBox",
         steps: &[
@@ -540,6 +547,13 @@ pub(crate) const PARTS: &[Part] = &[
         steps: &[Script("kea-api", "tests/kea-api/run.sh")],
         packages: &["kea-api"],
         profile: "dev",
+        ..LONG_AS_ROOT
+    },
+    Part {
+        name: "radius",
+        about: "FreeRADIUS with 10,000 new clients, shuffled addresses and Interim-Updates",
+        steps: &[Script("radius", "tests/radius/run.py --long")],
+        packages: &["radius"],
         ..LONG_AS_ROOT
     },
     Part {
