@@ -84,6 +84,23 @@ pub(crate) fn ratios(rounds: impl IntoIterator<Item = [f64; 2]>) -> String {
     format!("{:.2} ({})", median(&ratios), each.join(", "))
 }
 
+/// Returns a table row with the medians of two values over the rounds, and their [`ratios`].
+pub(crate) fn ratio_row<R>(
+    title: &str,
+    rounds: &[R],
+    pair: fn(&R) -> [f64; 2],
+    format: fn(f64) -> String,
+) -> String {
+    let [own, reference] =
+        [0, 1].map(|index| format(median(rounds.iter().map(|round| pair(round)[index]))));
+    format!("| {title} | {own} | {reference} | {} |\n", ratios(rounds.iter().map(pair)))
+}
+
+/// Returns a number with two decimal places.
+pub(crate) fn decimals(value: f64) -> String {
+    format!("{value:.2}")
+}
+
 /// Returns "LOWEST to HIGHEST".
 pub(crate) fn range(values: &[f64]) -> String {
     let extreme =

@@ -15,7 +15,7 @@ use tests::load::{boot_file_checksum, mac_of, remote_id_of};
 
 use crate::case::{Case, Lab, RunningCase};
 use crate::measure::servers_seconds;
-use crate::report::{median, ratios, thousands};
+use crate::report::{decimals, ratio_row, thousands};
 
 /// The number of leases behind each modem. Each turn of the load adds one.
 const LIMIT: u32 = 4;
@@ -202,11 +202,6 @@ pub(crate) fn measure(lab: &Lab, case: &Case, subscribers: u32, rounds: u32) -> 
     let labs = [lab.further(0)?, lab.further(1)?];
     let rounds =
         (0..rounds).map(|_| round(&labs, case, subscribers)).collect::<Result<Vec<_>>>()?;
-    let row = |title: &str, pair: fn(&Round) -> [f64; 2], format: fn(f64) -> String| {
-        let [own, reference] =
-            [0, 1].map(|index| format(median(rounds.iter().map(|round| pair(round)[index]))));
-        format!("| {title} | {own} | {reference} | {} |\n", ratios(rounds.iter().map(pair)))
-    };
     let [large, small] = [subscribers, subscribers / 10].map(|count| thousands(count.into()));
     let head = |corner: &str, reference: &str| {
         format!(
@@ -214,16 +209,15 @@ pub(crate) fn measure(lab: &Lab, case: &Case, subscribers: u32, rounds: u32) -> 
              |---|---:|---:|---:|\n"
         )
     };
-    let decimals = |value| format!("{value:.2}");
     Ok([
         "### Subscribers\n\n",
         &head("importing", &format!("{small} subscribers")),
-        &row("`import isc-dhcpd`, s", |round| round.import_seconds, decimals),
-        &row("`host import`, s", |round| round.host_import_seconds, decimals),
+        &ratio_row("`import isc-dhcpd`, s", &rounds, |round| round.import_seconds, decimals),
+        &ratio_row("`host import`, s", &rounds, |round| round.host_import_seconds, decimals),
         "\n",
         &head("serving", "plain configuration"),
-        &row("leases per second", |round| round.rates, thousands),
-        &row("CPU time per lease, µs", |round| round.cpu_microseconds, decimals),
+        &ratio_row("leases per second", &rounds, |round| round.rates, thousands),
+        &ratio_row("CPU time per lease, µs", &rounds, |round| round.cpu_microseconds, decimals),
         "\n",
     ]
     .concat())
