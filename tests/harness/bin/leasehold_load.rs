@@ -1,6 +1,7 @@
 //! `leasehold-load`: tools for tests and measurements with many DHCP clients.
 //! - `run` simulates clients behind relay agents or on one link, and `run6` those of DHCPv6.
 //! - `nullserver` answers without any state, and shows the highest rate that `run` can reach.
+//! - `lower-bound` only logs, replicates and replies, and shows the least that a lease must cost.
 //! - `ask` and `bulk` are leasequery requestors. `bulk` only counts the messages of an answer.
 //! - `traffic` sends packets of many subscribers through a concentrator.
 //! - `check` compares the promises to clients with the leases that members list.
@@ -17,7 +18,8 @@ use clap::{Args, Parser, Subcommand};
 use tests::check;
 use tests::client::Relay;
 use tests::load::{
-    self, BulkReadOptions, LoadOptions, LoadOptions6, NullServerOptions, TrafficOptions,
+    self, BulkReadOptions, LoadOptions, LoadOptions6, LowerBoundOptions, NullServerOptions,
+    TrafficOptions,
 };
 use tests::requestor::{Key, draft_query, query};
 
@@ -36,6 +38,8 @@ enum Command {
     Run6(Box<LoadOptions6>),
     /// Answer every client at once and remember none: the ceiling of the generator
     Nullserver(NullServerOptions),
+    /// Only log each lease durably, replicate it and reply: the yardstick for a server's rate
+    LowerBound(LowerBoundOptions),
     /// Ask one server about one lease over UDP (RFC 4388, RFC 6148, or the draft before them) and
     /// print the reply's options
     Ask(AskOptions),
@@ -97,6 +101,7 @@ fn run(command: Command) -> Result<ExitCode> {
         Command::Run(options) => print_json(&load::run(&options, &NEVER)?)?,
         Command::Run6(options) => print_json(&load::run6(&options)?)?,
         Command::Nullserver(options) => load::serve_null(&options, &NEVER)?,
+        Command::LowerBound(options) => load::serve_lower_bound(&options, &NEVER)?,
         Command::Ask(options) => ask(&options)?,
         Command::Bulk(options) => print_json(&load::bulk_read(&options)?)?,
         Command::Traffic(options) => print_json(&load::measure_traffic(&options)?)?,

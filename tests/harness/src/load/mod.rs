@@ -24,6 +24,7 @@ mod exchange;
 mod histogram;
 mod leases;
 mod link;
+mod lower_bound;
 mod null_server;
 mod options;
 mod packet;
@@ -40,6 +41,7 @@ pub use bulk_read::{BulkReadKey, BulkReadOptions, BulkReadSummary, bulk_read};
 pub use engine::run;
 pub use histogram::Histogram;
 pub use link::MacAddress;
+pub use lower_bound::{LowerBoundOptions, serve_lower_bound};
 pub use null_server::{NullServerOptions, serve_null};
 pub use options::{ExchangeKind, LoadOptions, Mix, RelayTargets, Retransmit, parse_duration};
 pub use packet::{

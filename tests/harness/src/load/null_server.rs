@@ -33,9 +33,7 @@ pub fn serve_null(options: &NullServerOptions, stop: &AtomicBool) -> Result<()> 
             let (packet, from) = socket.datagram(index);
             let Some(from) = from else { continue };
             if let Some(length) = answer(packet, *options.listen.ip(), reply) {
-                let giaddr: [u8; 4] = [reply[24], reply[25], reply[26], reply[27]];
-                let to = SocketAddrV4::new(Ipv4Addr::from(giaddr), from.port());
-                ready.push((index, length, to));
+                ready.push((index, length, destination(reply, from)));
             }
         }
         for (index, length, to) in ready {
@@ -47,6 +45,11 @@ pub fn serve_null(options: &NullServerOptions, stop: &AtomicBool) -> Result<()> 
         socket.flush();
     }
     Ok(())
+}
+
+/// Returns giaddr, with the port that the request came from.
+pub(super) fn destination(reply: &[u8; BUF], from: SocketAddrV4) -> SocketAddrV4 {
+    SocketAddrV4::new(Ipv4Addr::new(reply[24], reply[25], reply[26], reply[27]), from.port())
 }
 
 pub(super) fn answer(packet: &[u8], server: Ipv4Addr, reply: &mut [u8; BUF]) -> Option<usize> {
