@@ -5,6 +5,7 @@
 //! Loads are numbers of exchanges and not times, so that all machines get similar counts.
 
 use std::fmt::Write;
+use std::net::{Ipv4Addr, SocketAddrV4, UdpSocket};
 use std::num::NonZeroU32;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
@@ -16,6 +17,7 @@ use tests::cluster::{Cluster, NETWORK6};
 use tests::load::{
     self, BulkReadKey, BulkReadOptions, LoadOptions, LoadOptions6, Retransmit, relay_id_of,
 };
+use tests::many_subnets;
 use tests::member::MemberProcess;
 use tests::requestor::Key;
 
@@ -97,6 +99,7 @@ fn train(cluster: &mut Cluster, clients: u64) -> Result<()> {
     // The clean stop saves the counts that the kill would lose.
     restart(cluster, 1)?;
     serve_without_partner(cluster, clients)?;
+    serve_many_subnets(cluster, clients / 2)?;
     cluster.members.iter_mut().try_for_each(stop)
 }
 
@@ -145,6 +148,27 @@ fn serve_without_partner(cluster: &mut Cluster, clients: u64) -> Result<()> {
     serve_ipv6(cluster, 1_000_000, clients / 25)?;
     cluster.members[1].start()?;
     cluster.wait_level()
+}
+
+/// Adds thousands of subnets, whose clients arrive in bulk, renew, and then arrive one by one.
+fn serve_many_subnets(cluster: &Cluster, clients: u64) -> Result<()> {
+    let first_relay = Ipv4Addr::new(127, 64, 0, 1);
+    cluster.apply(&[NETWORK, NETWORK6, &many_subnets::network_toml(first_relay)].concat())?;
+    cluster.wait_level()?;
+    // The generator binds its port at all addresses, so it cannot share that of the servers.
+    let port = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0))?.local_addr()?.port();
+    let relayed = |work, exchanges| -> Result<LoadOptions> {
+        Ok(LoadOptions {
+            relays: vec![SocketAddrV4::new(first_relay, port)],
+            giaddrs: NonZeroU32::new(many_subnets::COUNT),
+            ..load_of(cluster, work, exchanges)?
+        })
+    };
+    let acks = Some(cluster.folder().join("many-subnets-acks"));
+    run(&LoadOptions { first_client: 7_000_000, acks: acks.clone(), ..relayed("dora", clients)? })?;
+    run(&LoadOptions { leases: acks, ..relayed("renew", clients / 2)? })?;
+    let quiet = relayed("dora", clients / 20)?;
+    run(&LoadOptions { first_client: 8_000_000, outstanding: Some(1), ..quiet })
 }
 
 /// New clients get an address and a prefix, and renew them.

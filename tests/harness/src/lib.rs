@@ -20,6 +20,7 @@ pub mod holders6;
 pub mod hostile;
 pub mod lab;
 pub mod load;
+pub mod many_subnets;
 pub mod member;
 pub mod netns;
 pub mod packet;
