@@ -11,6 +11,7 @@ use anyhow::{Context, Result, bail, ensure};
 use tests::member::metric_in;
 use tests::netns::Namespace;
 
+use crate::many_subnets::{self, FIRST_RELAY};
 use crate::measure::{Measure, RELAY, RELAY6};
 
 /// Names of cases that are compared.
@@ -23,6 +24,8 @@ pub(crate) const KEA3: &str = "kea3-single";
 pub(crate) const ISC: &str = "isc-single";
 pub(crate) const ISC_PAIR: &str = "isc-failover";
 pub(crate) const NULL_SERVER: &str = "null-server";
+const BOUND: &str = "lower-bound-single";
+const BOUND_PAIR: &str = "lower-bound-pair";
 
 /// A server or a group of servers.
 #[derive(Clone, Copy)]
@@ -41,9 +44,11 @@ pub(crate) struct Case {
     pub(crate) leasequery: bool,
     /// For DHCPv6, the generator's option `--ia`.
     pub(crate) ias: Option<&'static str>,
+    /// True for the network of [`tests::many_subnets`].
+    has_many_subnets: bool,
 }
 
-pub(crate) const ALL: [Case; 9] = [
+pub(crate) const ALL: [Case; 11] = [
     Case {
         name: SINGLE,
         title: "Leasehold, single",
@@ -53,6 +58,7 @@ pub(crate) const ALL: [Case; 9] = [
         all_answer: false,
         leasequery: true,
         ias: None,
+        has_many_subnets: false,
     },
     Case {
         name: PAIR,
@@ -63,6 +69,7 @@ pub(crate) const ALL: [Case; 9] = [
         all_answer: true,
         leasequery: true,
         ias: None,
+        has_many_subnets: false,
     },
     Case {
         name: WITNESS,
@@ -73,6 +80,7 @@ pub(crate) const ALL: [Case; 9] = [
         all_answer: true,
         leasequery: true,
         ias: None,
+        has_many_subnets: false,
     },
     Case {
         name: KEA,
@@ -83,6 +91,7 @@ pub(crate) const ALL: [Case; 9] = [
         all_answer: false,
         leasequery: false,
         ias: None,
+        has_many_subnets: false,
     },
     Case {
         name: KEA_PAIR,
@@ -93,6 +102,7 @@ pub(crate) const ALL: [Case; 9] = [
         all_answer: false,
         leasequery: false,
         ias: None,
+        has_many_subnets: false,
     },
     Case {
         name: KEA3,
@@ -103,6 +113,7 @@ pub(crate) const ALL: [Case; 9] = [
         all_answer: false,
         leasequery: true,
         ias: None,
+        has_many_subnets: false,
     },
     Case {
         name: ISC,
@@ -113,6 +124,7 @@ pub(crate) const ALL: [Case; 9] = [
         all_answer: false,
         leasequery: true,
         ias: None,
+        has_many_subnets: false,
     },
     Case {
         name: ISC_PAIR,
@@ -123,6 +135,7 @@ pub(crate) const ALL: [Case; 9] = [
         all_answer: true,
         leasequery: true,
         ias: None,
+        has_many_subnets: false,
     },
     Case {
         name: NULL_SERVER,
@@ -133,6 +146,29 @@ pub(crate) const ALL: [Case; 9] = [
         all_answer: false,
         leasequery: true,
         ias: None,
+        has_many_subnets: false,
+    },
+    Case {
+        name: BOUND,
+        title: "Lower bound, single",
+        driver: "lower_bound",
+        mode: "single",
+        durability: "synced",
+        all_answer: false,
+        leasequery: false,
+        ias: None,
+        has_many_subnets: false,
+    },
+    Case {
+        name: BOUND_PAIR,
+        title: "Lower bound, pair",
+        driver: "lower_bound",
+        mode: "pair",
+        durability: "synced on both",
+        all_answer: true,
+        leasequery: false,
+        ias: None,
+        has_many_subnets: false,
     },
 ];
 
@@ -187,9 +223,9 @@ impl Case {
         self.driver == BASELINE
     }
 
-    /// True if it stores leases. The null server does not.
+    /// True if it stores leases. The null server and the lower bound do not.
     pub(crate) fn is_real(&self) -> bool {
-        self.driver != "null"
+        !matches!(self.driver, "null" | "lower_bound")
     }
 
     /// The TCP port by which the first server is controlled, as seen from that server.
@@ -217,11 +253,34 @@ impl Case {
         Case { name, ias: Some(ias), leasequery: false, ..*self }
     }
 
+    /// The same server with 4,000 subnets, if it is Leasehold or Kea.
+    pub(crate) fn with_many_subnets(&self) -> Option<Case> {
+        let name = match self.name {
+            SINGLE => "leasehold-single-subnets",
+            PAIR => "leasehold-pair-subnets",
+            WITNESS => "leasehold-witness-subnets",
+            KEA => "kea-single-subnets",
+            KEA_PAIR => "kea-hot-standby-subnets",
+            _ => return None,
+        };
+        Some(Case { name, has_many_subnets: true, ..*self })
+    }
+
+    /// The server that does only what this one must do for a durable lease.
+    pub(crate) fn lower_bound(&self) -> Option<Case> {
+        let name = match self.name {
+            SINGLE => BOUND,
+            PAIR => BOUND_PAIR,
+            _ => return None,
+        };
+        ALL.into_iter().find(|case| case.name == name)
+    }
+
     /// Returns an error if this server is not installed.
     pub(crate) fn check(&self, lab: &Lab) -> Result<()> {
         let (is_there, reason) = match self.driver {
             "leasehold" => (lab.leasehold.is_file(), "leasehold is missing"),
-            "null" => (lab.load.is_file(), "leasehold-load is missing"),
+            "null" | "lower_bound" => (lab.load.is_file(), "leasehold-load is missing"),
             "kea" => (on_path("kea-dhcp4"), "kea-dhcp4 is missing"),
             "kea3" => (lab.has_kea3(), "Kea 3 is missing; tests/namespaces/kea3.sh installs it"),
             _ => (on_path("dhcpd"), "dhcpd is missing"),
@@ -300,7 +359,8 @@ impl Lab {
         status.is_ok_and(|status| status.success())
     }
 
-    fn script(&self, verb: &str) -> Result<()> {
+    /// Runs one verb of lab.sh.
+    pub(crate) fn script(&self, verb: &str) -> Result<()> {
         let status = Command::new(self.scripts.join("lab.sh"))
             .arg(verb)
             .env("LAB", &self.name)
@@ -374,6 +434,9 @@ impl Lab {
 
     /// Starts a case without any lease. It stops when the returned value is dropped.
     pub(crate) fn start<'a>(&'a self, case: &'a Case) -> Result<RunningCase<'a>> {
+        if case.has_many_subnets {
+            return many_subnets::start(self, case);
+        }
         self.start_with(case, &[])
     }
 
@@ -459,6 +522,9 @@ impl RunningCase<'_> {
             let count = if self.case.all_answer { targets.len() } else { 1 };
             targets = (1..=count).map(|host| format!("[2001:db8:ff::{host}]:547")).collect();
             command.args(["run6", "--relay", RELAY6, "--ia", ias]);
+        } else if self.case.has_many_subnets {
+            command.args(["run", "--relay", &format!("{FIRST_RELAY}:67"), "--to", self.case.to()]);
+            command.arg(format!("--giaddrs={}", tests::many_subnets::COUNT));
         } else {
             command.args(["run", "--relay", RELAY, "--to", self.case.to()]);
         }

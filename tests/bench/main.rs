@@ -20,6 +20,7 @@ mod idle;
 mod ipv6;
 mod kea_api;
 mod leasequery;
+mod many_subnets;
 mod measure;
 mod new_member;
 mod overload;

@@ -153,6 +153,17 @@ impl Sample {
         self.case == case && self.measure == measure
     }
 
+    /// Fails if clients went unserved, as they do when a pool runs out, or shared an address.
+    pub(crate) fn check(&self) -> Result<()> {
+        ensure!(
+            self.drop_percent < 1.0,
+            "{:.1}% of the clients were not served",
+            self.drop_percent
+        );
+        ensure!(self.duplicates == 0, "{} duplicate addresses", self.duplicates);
+        Ok(())
+    }
+
     #[cfg(test)]
     pub(crate) fn with_rate(case: &'static str, rate: f64) -> Self {
         Sample {

@@ -16,7 +16,7 @@ pub(crate) const EVERYDAY: [u32; 1] = [1_000];
 pub(crate) const RISING: [u32; 10] =
     [250, 500, 1_000, 2_000, 4_000, 8_000, 12_000, 16_000, 24_000, 32_000];
 
-const WARM_UP: Duration = Duration::from_secs(1);
+pub(crate) const WARM_UP: Duration = Duration::from_secs(1);
 /// A load ends after this many clients, so that all loads together fit into the pool.
 const MAX_CLIENTS: u32 = 100_000;
 

@@ -9,13 +9,13 @@ use crate::case::{
     self, Case, ISC, ISC_PAIR, KEA, KEA_PAIR, KEA3, Lab, NULL_SERVER, PAIR, SINGLE, WITNESS,
 };
 use crate::failover::{self, Hit, Timing};
-use crate::measure::{self, Measure};
+use crate::measure::{self, Measure, Sample};
 use crate::overview::{self, Overview};
 use crate::turns::{self, Compared};
 use crate::{
     Options, attacks, baseline, bindings, chart, console, coverage, history, idle, ipv6, kea_api,
-    leasequery, new_member, overload, paced, relaying, report, restarts, routes, scale, slow_disk,
-    subscribers, worst_day,
+    leasequery, many_subnets, new_member, overload, paced, relaying, report, restarts, routes,
+    scale, slow_disk, subscribers, worst_day,
 };
 
 /// The part `growth` loads this many times `--bindings`.
@@ -29,6 +29,10 @@ pub(crate) enum Part {
     Loads,
     /// CPU time and latency at 1,000 new clients per second
     Everyday,
+    /// Rate and CPU time with 4,000 subnets, relative to one subnet
+    ManySubnets,
+    /// The rate relative to a server that only logs, replicates and replies
+    LowerBound,
     /// CPU time and disk writes without any client
     Idle,
     /// Latency against offered load
@@ -90,7 +94,8 @@ impl Part {
             Part::WorstDay => &[PAIR, WITNESS, KEA_PAIR],
             Part::Overview => &[SINGLE, PAIR, KEA, KEA_PAIR, ISC, ISC_PAIR],
             Part::Loads => &[SINGLE, PAIR, WITNESS, KEA, KEA_PAIR, ISC, ISC_PAIR, NULL_SERVER],
-            Part::Everyday | Part::Ipv6 => &[SINGLE, PAIR, KEA, KEA_PAIR],
+            Part::Everyday | Part::Ipv6 | Part::ManySubnets => &[SINGLE, PAIR, KEA, KEA_PAIR],
+            Part::LowerBound => &[SINGLE, PAIR],
             Part::Failover => &[PAIR, WITNESS, KEA_PAIR, ISC_PAIR],
             Part::Bindings => &[SINGLE, PAIR, KEA],
             Part::Leasequery => &[SINGLE, NULL_SERVER, ISC],
@@ -155,6 +160,8 @@ impl<'a> Bench<'a> {
                 paced::everyday_ratios(&mut details, &both, &sweeps);
                 paced::everyday_table(out, &cases, &sweeps);
             }
+            Part::ManySubnets => self.many_subnets(out, &mut details, &cases)?,
+            Part::LowerBound => self.lower_bound(out, &mut details, &cases)?,
             Part::Idle => {
                 let rows = self.with_baselines(&cases).into_iter().filter_map(|group| {
                     self.record(&group[0], idle::measure(lab, &group, duration, rounds))
@@ -323,6 +330,54 @@ impl<'a> Bench<'a> {
         compared.failures.iter().for_each(|(case, error)| self.fail(case, error));
         baseline::table(ratios, cases, &compared);
         Ok(compared)
+    }
+
+    /// Measures the rates of each group's two cases in adjacent turns, with 64 in flight.
+    fn compare_rates(&mut self, groups: &[[Case; 2]], details: &mut String) -> Result<Compared> {
+        let (lists, measures) = (Vec::from_iter(groups.iter().map(Vec::from)), [Measure::Dora64]);
+        let compared = turns::compare(self.lab, &lists, &measures, self.options.schedule())?;
+        compared.failures.iter().for_each(|(case, error)| self.fail(case, error));
+        // The lower bound has no pool, and reuses addresses.
+        self.each(groups.as_flattened().iter().filter(|case| case.is_real()), |case| {
+            compared.of(case.name, Measure::Dora64).try_for_each(Sample::check)
+        });
+        report::loads(details, groups.as_flattened(), &measures, &compared);
+        Ok(compared)
+    }
+
+    fn many_subnets(
+        &mut self,
+        out: &mut String,
+        details: &mut String,
+        cases: &[Case],
+    ) -> Result<()> {
+        let (lab, &Options { rounds, duration, .. }) = (self.lab, self.options);
+        let groups = self.each(cases, many_subnets::beside_one_subnet);
+        let compared = self.compare_rates(&groups, details)?;
+        let costs = groups.iter().filter_map(|group @ [_, case]| {
+            let costs = many_subnets::everyday_costs(lab, group, duration, rounds);
+            Some((*case, self.record(case, costs)?))
+        });
+        many_subnets::table(out, &groups, &compared, &costs.collect::<Vec<_>>());
+        Ok(())
+    }
+
+    fn lower_bound(
+        &mut self,
+        out: &mut String,
+        details: &mut String,
+        cases: &[Case],
+    ) -> Result<()> {
+        let groups = self.each(cases, |case| {
+            Ok([*case, case.lower_bound().context("this server has no lower bound")?])
+        });
+        let compared = self.compare_rates(&groups, details)?;
+        *out += "### The lower bound\n\n\
+                 | New clients per second, 64 in flight | server | lower bound | ratio (each round) |\n\
+                 |---|---:|---:|---:|\n";
+        out.extend(groups.iter().filter_map(|group| compared.ratio_row(group[0].title, group)));
+        *out += "\n";
+        Ok(())
     }
 
     fn overview<'c>(&mut self, cases: &'c [Case], compared: Compared) -> Overview<'c> {

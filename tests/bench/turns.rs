@@ -14,6 +14,7 @@ use anyhow::{Context, Result, ensure};
 
 use crate::case::{Case, Lab, RunningCase};
 use crate::measure::{self, Measure, Sample, servers_seconds};
+use crate::report::{ratio_row, thousands};
 
 #[derive(Clone, Copy)]
 pub(crate) struct Schedule {
@@ -40,6 +41,12 @@ impl Compared {
             Some([rate(cases[0])?, rate(cases[1])?])
         };
         self.rounds.iter().filter_map(pair).collect()
+    }
+
+    /// Returns a table row with the rates of two cases with 64 in flight, and their ratios.
+    pub(crate) fn ratio_row(&self, title: &str, cases: &[Case; 2]) -> Option<String> {
+        let rates = self.paired_rates(cases.map(|case| case.name), Measure::Dora64);
+        (!rates.is_empty()).then(|| ratio_row(title, &rates, |rates| *rates, thousands))
     }
 
     /// Returns the samples of one case and measure.

@@ -2,10 +2,11 @@
 # lab.sh: a network of network namespaces for servers, a relay agent and clients. Nothing of it
 # touches the machine's own network.
 #
-# Usage: lab.sh up | ipv6 | down | run PLACE COMMAND... | pids PLACE
+# Usage: lab.sh up | ipv6 | relays | down | run PLACE COMMAND... | pids PLACE
 #   up    makes the namespaces; a lab of the same name that is still there is taken down first
 #   ipv6  adds 2001:db8:ff::N/64 to each 192.0.2.N. The relay gets 2001:db8:1::1/64 towards the clients,
 #         and load gets 2001:db8:1::2. What load sends to 2001:db8:ff::547 reaches both servers
+#   relays  gives load all of 198.18.0.0/20, for thousands of relay agents
 #   down  ends, by process id, what still runs inside them and deletes them
 #   run   becomes COMMAND inside PLACE: server1 server2 witness relay load
 #         client1 client2 client3 switch, and those of DIRECT
@@ -121,6 +122,12 @@ ipv6() {
   for place in "${PLACES[@]}"; do await_link_local "$place"; done
 }
 
+relays() {
+  local place
+  inside load ip route replace local 198.18.0.0/20 dev lo
+  for place in server1 server2; do inside "$place" ip route replace 198.18.0.0/20 via 192.0.2.21; done
+}
+
 down() {
   local place pid
   for place in "${PLACES[@]}" switch; do
@@ -133,6 +140,7 @@ down() {
 case "${1:-}" in
   up) up ;;
   ipv6) ipv6 ;;
+  relays) relays ;;
   down) down ;;
   run) exec ip netns exec "$LAB-$2" "${@:3}" ;;
   plug) plug "$2" "$3" "$4" ;;
