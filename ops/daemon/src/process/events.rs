@@ -771,7 +771,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "radius_accounting_lost",
         "The events between `after` and `until` were deleted, or were not restored, before RADIUS \
-         accounting had read them. Their Starts and Stops are missing. `history` may have the leases.",
+         accounting had read them. Their Starts and Stops are missing. `lease history` may have \
+         the leases.",
     ),
     (
         "radius_server_down",
