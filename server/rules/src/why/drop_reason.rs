@@ -415,6 +415,10 @@ table! {
         "The client has moved to another port or line, and `clients.identify_by` keeps its old \
          address on the old one. The client was sent a DHCPNAK and will request a new address. No \
          action is needed.";
+    "the previous client may still use the address": Routine,
+        "The client requested an address that was freed before its previous lease had expired, so \
+         the server must ping it first. The client was sent a DHCPNAK and will start over with a \
+         DHCPDISCOVER. No action is needed.";
     "the address is not on this network": Routine,
         "The client requested an address from another network, most likely because it has moved. \
          The client was sent a DHCPNAK and will request a new address. No action is needed.";
