@@ -37,5 +37,6 @@ fn edits_keep_radius_unless_they_turn_it_off_with_a_warning() -> Result<()> {
     }
     std::fs::write(&file, network(&[&radius], "access = false"))?;
     let warning = "turns RADIUS authorization off in 10.16.0.0/16 and 1 more";
-    shows(member, &["config", "apply", "--check", &file], &[warning]).map(drop)
+    shows(member, &["config", "apply", "--check", &file], &[warning])?;
+    shows(member, &["config", "apply", &file, "--replaces", "any"], &[warning]).map(drop)
 }

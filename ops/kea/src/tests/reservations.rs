@@ -4,7 +4,9 @@ use super::*;
 use crate::Server;
 use crate::limits::SCAN_LEN;
 use ops_config::HostEntry;
-use replication_ledger::{Command, Host, LedgerTable, LedgerView, ReservationKey};
+use replication_ledger::{
+    Command, Host, HostChange, LedgerTable, LedgerView, RadiusRecord, ReplacedHost, ReservationKey,
+};
 
 const MAC: &str = "02:00:00:00:00:01";
 
@@ -41,6 +43,32 @@ fn includes(read: &Value, written: &Value) -> bool {
         }
         _ => read == written,
     }
+}
+
+#[test]
+fn a_radius_host_is_neither_found_nor_deleted() {
+    let server = with_host(json!({"mac": MAC, "address": "10.0.0.1", "subnet": "10.0.0.0/16"}));
+    let is_listed =
+        || server.done(4, "reservation-get-all", json!({"subnet-id": 1})).to_string().contains(MAC);
+    let by_address = json!({"subnet-id": 1, "ip-address": "10.0.0.1"});
+    let ask = |command| server.call(4, command, by_address.clone())["result"].take();
+    assert!(is_listed() && ask("reservation-get") == 0);
+    let mut host = server.read(|view| Host::clone(view.hosts().get("ours").unwrap()));
+    host.radius = Some(Box::new(RadiusRecord {
+        hardware: Default::default(),
+        circuit_id: Default::default(),
+        session_seconds: None,
+        class_attributes: Box::default(),
+        ignored: Box::default(),
+    }));
+    let change =
+        HostChange { name: "ours".into(), replaces: ReplacedHost::Any, host: Some(host.into()) };
+    server.commit(Command::ChangeHosts { change: Box::default(), hosts: vec![change] }).unwrap();
+    assert!(!is_listed());
+    for command in ["reservation-get", "reservation-del"] {
+        assert_eq!(ask(command), 3, "{command}");
+    }
+    assert_eq!(hosts(&server).len(), 1);
 }
 
 #[test]
