@@ -63,12 +63,13 @@ impl ServerReport {
 /// Logs the servers that have failed or recovered. `down` has those that were down before.
 pub(crate) fn log_changes(servers: &[ServerReport], down: &mut BTreeSet<SocketAddr>) {
     down.retain(|address| servers.iter().any(|server| server.address == *address));
-    for ServerReport { address, down: failure, .. } in servers {
+    for ServerReport { address, down: failure, last_reply_age, .. } in servers {
         match failure {
             Some((_, fault)) if down.insert(*address) => {
                 tracing::warn!(event = "radius_server_down", server = %address, reason = %fault);
             }
-            None if down.remove(address) => {
+            // After a change of `[radius]`, nothing is known about the server yet.
+            None if last_reply_age.is_some() && down.remove(address) => {
                 tracing::info!(event = "radius_server_back", server = %address);
             }
             _ => {}
@@ -123,6 +124,19 @@ impl Health {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn server_is_back_only_after_a_reply() {
+        let address = "192.0.2.30:1812".parse().unwrap();
+        let mut down = BTreeSet::from([address]);
+        let mut health = Health::default();
+        let now = Instant::now();
+        log_changes(&[health.report(address, now)], &mut down);
+        assert!(down.contains(&address));
+        health.replied(now);
+        log_changes(&[health.report(address, now)], &mut down);
+        assert!(down.is_empty());
+    }
 
     #[test]
     fn server_is_down_only_after_unanswered_requests() {
