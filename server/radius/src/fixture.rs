@@ -116,13 +116,19 @@ impl Ledger {
 
     /// Applies a command that must not be refused, and lets a second pass.
     pub(crate) fn commit(&mut self, command: Command) {
+        let outcome = self.try_commit(command);
+        assert!(!matches!(outcome, Outcome::Refused(_)), "{outcome:?}");
+    }
+
+    /// Applies a command, and lets a second pass.
+    pub(crate) fn try_commit(&mut self, command: Command) -> Outcome {
         let sequence = self.table.globals().applied_index + 1;
         let commands = vec![command];
         let proposal = Proposal { member: MemberId(1), session: Session(1), sequence, commands };
         let batch = Batch { log_time: self.now, proposals: vec![proposal] };
         let outcome = apply(&mut self.table, sequence, batch).remove(0).remove(0);
-        assert!(!matches!(outcome, Outcome::Refused(_)), "{outcome:?}");
         self.pass(1);
+        outcome
     }
 
     pub(crate) fn pass(&mut self, seconds: u32) {

@@ -1,32 +1,18 @@
 use super::*;
+use crate::fixture::{Ledger, hardware, prefix6};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use replication_ledger::{
-    AddressRange, Batch, Class, Command, Condition, HardwareAddress, LogTime, MacFormat, MemberId,
-    OptionValue, Outcome, Proposal, ReferenceTable, Reservation, Role, Session, Subnet, Timestamp,
-    UserNameSource, Version, VpnNumber, apply,
+    AddressRange, Class, Command, Condition, OptionValue, Outcome, Reservation, Subnet, VpnNumber,
 };
 use std::collections::BTreeMap;
-
-struct Ledger {
-    table: ReferenceTable,
-    next_index: u64,
-}
 
 fn prefix4(third: u8) -> Prefix {
     Prefix { address: [10, 0, third, 0].into(), len: 24 }
 }
 
-fn prefix6(text: &str) -> Prefix6 {
-    let (address, len) = text.split_once('/').unwrap();
-    Prefix6::new(address.parse().unwrap(), len.parse().unwrap())
-}
-
-fn hardware(number: u8) -> HardwareAddress {
-    HardwareAddress::new(1, &[2, 0, 0, 0, 0, number])
-}
-
-fn settings() -> Settings {
+/// Two subnets on one link and a third, and two IPv6 links of which the first has a prefix pool.
+fn configure(settings: &mut Settings) {
     let subnet = |third: u8| {
         let mut subnet = Subnet::new(prefix4(third));
         subnet.clients.uses_radius = true;
@@ -43,57 +29,17 @@ fn settings() -> Settings {
         subnet.clients.uses_radius = true;
         subnet
     };
-    let mut settings = Settings { subnets: (0..3).map(subnet).collect(), ..Settings::default() };
+    settings.subnets = (0..3).map(subnet).collect();
     let reserved = Reservation::new(ReservationKey::Hardware(hardware(99)), [10, 0, 0, 99].into());
     settings.subnets[0].reservations = vec![reserved];
-    settings.ipv6.prefix_pools = vec![PrefixPool::new("homes", prefix6("2001:db8:100::/48"), 56)];
     settings.ipv6.subnets =
         vec![subnet6("2001:db8:1::/64", vec![0]), subnet6("2001:db8:2::/64", Vec::new())];
     settings.classes = vec![Class::new("gold", Condition { steps: Vec::new() })];
-    settings.radius = Some(Box::new(RadiusSettings {
-        servers: vec![([192, 0, 2, 30], 1812).into()],
-        accounting_servers: Vec::new(),
-        secret: b"secret"[..].into(),
-        password: Default::default(),
-        nas_address: [192, 0, 2, 1].into(),
-        nas_identifier: String::new(),
-        user_name: UserNameSource::Mac,
-        user_name6: UserNameSource::Mac,
-        mac_format: MacFormat { separator: ":".to_owned(), is_upper_case: false },
-        recheck_seconds: 3600,
-        admits_all_if_unreachable: false,
-        reject_limit_percent: 30,
-        interim_seconds: 0,
-    }));
-    settings
 }
 
 impl Ledger {
-    fn new() -> Ledger {
-        let mut ledger = Ledger { table: ReferenceTable::default(), next_index: 1 };
-        let member = MemberId(1);
-        let name = "a".to_owned();
-        let role = Role::Server;
-        ledger.commit(Command::Enroll { member, name, role, server_identifier: None, key: None });
-        ledger.commit(Command::ContactRestored { member, session: Session(1) });
-        ledger.commit(Command::RaiseVersion { version: Version(9) });
-        ledger.commit(Command::Configure { replaces_revision: 0, settings: Box::new(settings()) });
-        assert_eq!(ledger.table.globals().settings.revision, 1);
-        ledger
-    }
-
-    fn commit(&mut self, command: Command) -> Outcome {
-        let sequence = self.next_index;
-        self.next_index += 1;
-        let commands = vec![command];
-        let proposal = Proposal { member: MemberId(1), session: Session(1), sequence, commands };
-        let now = Timestamp::from_seconds(1_000_000 + sequence);
-        let batch = Batch { log_time: LogTime { at: now, wall: now }, proposals: vec![proposal] };
-        apply(&mut self.table, sequence, batch).remove(0).remove(0)
-    }
-
-    fn change(&mut self, hosts: Vec<HostChange>) -> Outcome {
-        self.commit(Command::ChangeHosts { change: Box::default(), hosts })
+    fn try_change(&mut self, hosts: Vec<HostChange>) -> Outcome {
+        self.try_commit(Command::ChangeHosts { change: Box::default(), hosts })
     }
 
     fn plan(&self, subscriber: &Subscriber, answer: &Accept) -> Plan {
@@ -103,7 +49,7 @@ impl Ledger {
     /// Commits an Access-Accept, and returns the host.
     fn accept(&mut self, subscriber: &Subscriber, answer: &Accept) -> Host {
         let changes = self.plan(subscriber, answer).changes;
-        assert!(matches!(self.change(changes), Outcome::Done { .. }));
+        assert!(matches!(self.try_change(changes), Outcome::Done { .. }));
         self.host(subscriber).unwrap().clone()
     }
 
@@ -136,7 +82,7 @@ fn ignored(host: &Host) -> String {
 
 #[test]
 fn unchanged_answer_commits_nothing() {
-    let mut ledger = Ledger::new();
+    let mut ledger = Ledger::with(configure);
     let answers = [
         (
             subscriber(1, prefix4(0)),
@@ -174,7 +120,7 @@ fn unusable_values_are_left_out_with_a_reason() {
         (HostScope::from(link6), with_lease6("ff00::/48"), "cannot be delegated"),
     ];
     for (link, answer, reason) in cases {
-        let mut ledger = Ledger::new();
+        let mut ledger = Ledger::with(configure);
         let host = ledger.accept(&subscriber(1, link), &answer);
         assert!(ignored(&host).contains(reason), "{answer:?}: {}", ignored(&host));
         assert_eq!(host.addresses.len() + host.leases6().count() + host.classes.len(), 0);
@@ -184,7 +130,7 @@ fn unusable_values_are_left_out_with_a_reason() {
 
 #[test]
 fn address_moves_only_after_its_holder_has_lost_it() {
-    let mut ledger = Ledger::new();
+    let mut ledger = Ledger::with(configure);
     let holder = subscriber(1, prefix4(0));
     let newcomer = subscriber(2, prefix4(0));
     let answer = with_address(0, 7);
@@ -192,7 +138,7 @@ fn address_moves_only_after_its_holder_has_lost_it() {
     assert_eq!(ledger.plan(&newcomer, &answer).rivals, std::slice::from_ref(&holder));
     assert!(ignored(&ledger.accept(&newcomer, &answer)).contains(&*held.name));
 
-    ledger.change(vec![block(&held)]);
+    ledger.try_change(vec![block(&held)]);
     assert_eq!(ledger.accept(&newcomer, &answer).addresses, held.addresses);
     assert!(ledger.host(&holder).unwrap().addresses.is_empty());
     assert!(ledger.table.hosts().incomplete_radius_hosts().is_empty());
@@ -200,7 +146,7 @@ fn address_moves_only_after_its_holder_has_lost_it() {
 
 #[test]
 fn prefix_follows_its_subscriber_to_another_link() {
-    let mut ledger = Ledger::new();
+    let mut ledger = Ledger::with(configure);
     let answer = with_lease6("2001:db8:900::/48");
     let before = subscriber(1, prefix6("2001:db8:1::/64"));
     ledger.accept(&before, &answer);
@@ -214,7 +160,7 @@ fn prefix_follows_its_subscriber_to_another_link() {
 fn duplicate_and_moving_addresses_have_one_host_and_converge() {
     for seed in 0..200 {
         let mut random = StdRng::seed_from_u64(seed);
-        let mut ledger = Ledger::new();
+        let mut ledger = Ledger::with(configure);
         let subscribers: Vec<Subscriber> = (0..6).map(|n| subscriber(n, prefix4(0))).collect();
         let mut delayed: Vec<Vec<HostChange>> = Vec::new();
         for _ in 0..60 {
@@ -225,7 +171,7 @@ fn duplicate_and_moving_addresses_have_one_host_and_converge() {
                 _ => delayed.push(ledger.plan(subscriber, &answer).changes),
             }
             while !delayed.is_empty() && random.random_bool(0.5) {
-                ledger.change(delayed.swap_remove(random.random_range(0..delayed.len())));
+                ledger.try_change(delayed.swap_remove(random.random_range(0..delayed.len())));
             }
             let mut owners = BTreeMap::new();
             for host in ledger.table.hosts().after(None) {
