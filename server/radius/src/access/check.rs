@@ -77,18 +77,25 @@ impl<S: StateMachineStore> Access<S> {
             return None;
         };
         *session.last_request.lock() = Some(request.clone());
-        let reply = session.client.send(&request).await;
-        drop(slot);
+        let reply = tokio::select! {
+            reply = session.client.send(&request) => reply,
+            // The old secret or servers may be the reason why there is no reply.
+            _ = session.ended.acquire() => return None,
+        };
         let Some((server, reply)) = reply else {
             AccessResult::Unanswered.count(is_recheck);
             return None;
         };
         let Some(accept) = answer::read(&reply, subscriber.is_ipv6()) else {
+            // The sample of other subscribers needs slots.
+            drop(slot);
             self.reject(session, id, subscriber, server).await.count(is_recheck);
             return None;
         };
         AccessResult::Accepted.count(is_recheck);
+        // The slot is held until the commit, so that a boot storm cannot flood the log with hosts.
         let rivals = self.store(subscriber, &accept).await?;
+        drop(slot);
         self.record_check(session, id);
         (!rivals.is_empty()).then_some(Contested { accept, rivals })
     }

@@ -43,7 +43,7 @@ pub struct Access<S: StateMachineStore> {
     queue: Mutex<Queue<Resume>>,
     query_added: Notify,
     message_added: Notify,
-    /// One permit for each request that may be in flight.
+    /// One permit for each request or commit that may be in flight.
     slots: Arc<Semaphore>,
 }
 
@@ -51,6 +51,8 @@ pub struct Access<S: StateMachineStore> {
 struct Session {
     client: Arc<Client>,
     guard: RejectGuard,
+    /// It has no permits, and is closed when `[radius]` changes.
+    ended: Semaphore,
     /// It is repeated to find out whether a silent server is back.
     last_request: Mutex<Option<Request>>,
 }
@@ -199,15 +201,22 @@ impl<S: StateMachineStore> Access<S> {
     fn session(&self) -> Option<Arc<Session>> {
         let configured = self.clients.get(&self.member);
         let mut session = self.session.lock();
-        let Configured::Client(client) = configured else {
-            *session = None;
-            return None;
+        let client = match configured {
+            Configured::Client(client) => Some(client),
+            _ => None,
         };
-        if session.as_ref().is_none_or(|session| !Arc::ptr_eq(&session.client, &client)) {
-            let guard = RejectGuard::default();
-            *session = Some(Arc::new(Session { client, guard, last_request: Mutex::default() }));
+        let is_outdated = |session: &mut Arc<Session>| {
+            client.as_ref().is_none_or(|client| !Arc::ptr_eq(&session.client, client))
+        };
+        if let Some(outdated) = session.take_if(is_outdated) {
+            outdated.ended.close();
         }
-        session.clone()
+        let client = client?;
+        let new = || {
+            let (guard, last_request) = Default::default();
+            Arc::new(Session { client, guard, ended: Semaphore::new(0), last_request })
+        };
+        Some(Arc::clone(session.get_or_insert_with(new)))
     }
 
     fn network_index(&self, settings: &Settings) -> Arc<NetworkIndex> {
