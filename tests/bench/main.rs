@@ -29,6 +29,7 @@ mod paced;
 mod page;
 mod parts;
 mod provenance;
+mod radius;
 mod relaying;
 mod replay;
 mod report;
@@ -104,7 +105,7 @@ struct Options {
     #[arg(long, default_value_t = 5_000)]
     subnets: u32,
 
-    /// Parts `relay-agents` and `subscribers`: the number of subscribers
+    /// Parts `relay-agents`, `subscribers` and `radius`: the number of subscribers
     #[arg(long, default_value_t = 100_000)]
     subscribers: u32,
 

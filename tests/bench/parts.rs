@@ -69,6 +69,8 @@ pub(crate) enum Part {
     SubnetChange,
     /// A dhcpd configuration with a subclass per cable modem is imported and served
     Subscribers,
+    /// New and known RADIUS subscribers, beside a server without RADIUS
+    Radius,
     /// The service that other clients get during an attack
     Attacks,
     /// Retransmissions during 20 rolling restarts without `drain`
@@ -105,7 +107,7 @@ impl Part {
             Part::SlowDisk | Part::Overload | Part::Routes | Part::Coverage => &[PAIR],
             Part::Restarts => &[PAIR, WITNESS],
             Part::RelayAgents => &[NULL_SERVER],
-            Part::SubnetChange | Part::KeaApi | Part::Replay => &[SINGLE],
+            Part::SubnetChange | Part::KeaApi | Part::Replay | Part::Radius => &[SINGLE],
             Part::Attacks => &[SINGLE, KEA, KEA_PAIR, ISC],
         }
     }
@@ -214,6 +216,10 @@ impl<'a> Bench<'a> {
             }
             Part::Subscribers => {
                 let serve = |case: &Case| subscribers::measure(lab, case, subscribers, rounds);
+                out.extend(self.each(&cases, serve));
+            }
+            Part::Radius => {
+                let serve = |case: &Case| crate::radius::measure(lab, case, subscribers, rounds);
                 out.extend(self.each(&cases, serve));
             }
             Part::Overload => {
