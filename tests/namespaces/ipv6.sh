@@ -180,6 +180,7 @@ never() { awk -F '\t' "$1"' { print > "/dev/stderr"; found = 1 } END { exit foun
 }
 first=${mac[${places[0]}]}
 shows_first() { server admin server1 "$@" | grep "$first"; }
+# The page's history query is for a registered SLAAC address, and these clients register none.
 while read -ra words; do
   check "leasehold ${words[*]} shows a client" shows_first "${words[@]}"
-done < <(example ipv6 sh | sed -n "s/00:16:3e:00:00:07/$first/; s/^leasehold \(why\|lease\)/\1/p")
+done < <(example ipv6 sh | sed -n "/lease history/d; s/00:16:3e:00:00:07/$first/; s/^leasehold \(why\|lease\)/\1/p")
