@@ -118,10 +118,11 @@ fn mass_rejections_are_reported_until_they_end() -> Result<()> {
 #[test]
 fn a_server_of_a_pair_can_stop_only_after_a_drain() -> Result<()> {
     let radius = RadiusServer::start()?;
-    (1..=2).for_each(|number| radius.accept(&mac(number), &[]));
+    (1..=3).for_each(|number| radius.accept(&mac(number), &[]));
     let mut cluster = Cluster::start6(2, false, &network(&[&radius], "accounting = false"))?;
-    for member in [0, 1] {
-        Client::new(1).obtain(&cluster.relay(1, member)?)?;
+    // The second server may not know yet of a lease from the first, so each gets its own client.
+    for (member, client) in [(0, 1), (1, 3)] {
+        Client::new(client).obtain(&cluster.relay(1, member)?)?;
     }
     reports(&cluster.members[0], &["no_witness"], true)?;
     let can_stop = ["cluster", "can-stop", "2"];
