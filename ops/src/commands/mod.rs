@@ -295,7 +295,7 @@ mod tests {
         check("import isc-dhcpd dhcpd.conf --leases a --leases b --into site", Ok(()));
         check("import kea kea-dhcp4.conf kea-dhcp-ddns.conf --into site", Ok(()));
         check("import kea --into site", Err(ErrorKind::MissingRequiredArgument));
-        check("replay old.pcap site --leases a --leases b --output json --strict", Ok(()));
+        check("replay old.pcap site --leases a --leases b --output json", Ok(()));
         check("replay old.pcap", Err(ErrorKind::MissingRequiredArgument));
         check("lease burn", Err(ErrorKind::InvalidSubcommand));
     }
