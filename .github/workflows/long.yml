@@ -21,11 +21,13 @@ jobs:
           - fuzz
           - endurance
           - kerberos
+          - hung-kdc
           - sysctl
           - clients
           - floods
           - availability
           - status
+          - late-answers
           - relay-scale
           - soak
           - upgrade-0.1.0
