@@ -56,8 +56,8 @@ jobs:
           persist-credentials: false
           # The upgrade tests build earlier releases.
           fetch-depth: 0
-      # NetBox needs a newer Python than the container has.
-      - if: matrix.part == 'netbox'
+      # These parts need a newer Python or Kerberos than the container has.
+      - if: matrix.part == 'netbox' || matrix.part == 'hung-kdc'
         uses: mamba-org/setup-micromamba@v3
       # A job's own container cannot join the network namespace of the host, and net.core.rmem_max
       # can only be set there.
