@@ -16,10 +16,12 @@ export const mayOperate = ({ subnet }) => may("operate", subnet?.labels);
 
 /**
  * A token with a label can only change reservations that are restricted to its subnets.
+ * Hosts from RADIUS cannot be changed.
  * @param {AddressInfo} info
  * @param {Api["HostEntry"]} [host] omitted for a new reservation
  */
 function mayEdit({ subnet }, host) {
+  if (host?.radius) return false;
   const isRestricted = !host || subnetsOf(host).some((prefix) => prefix === subnet?.prefix);
   return may("operate", isRestricted ? subnet?.labels : null);
 }
