@@ -10,6 +10,7 @@ HARDWARE = Value("hardware", lambda client: b"\1" + octets(client.mac))
 CIRCUIT = Value("option agent.circuit-id", lambda client: sub_option(client, CIRCUIT_ID))
 REMOTE = Value("option agent.remote-id", lambda client: sub_option(client, REMOTE_ID))
 LEASED_ADDRESS = 'binary-to-ascii(10, 8, "-", leased-address)'
+FORCED_CODES = [15, 26, 42, 67, 224]
 
 
 def text_option(name: str, code: int) -> Value:
@@ -122,7 +123,7 @@ class Statements(Site):
         self.add(self.pick([f"log(info, {value});", f"set unused = {value};"]))
 
     def forced_options(self) -> None:
-        codes = self.random.sample([15, 26, 42, 67, 224], self.pick([1, 2]))
+        codes = self.random.sample(FORCED_CODES, self.pick([1, 2]))
         appended = self.pick([", ", ":"]).join(f"{code:02x}" for code in codes)
         line = f"option dhcp-parameter-request-list = concat(option dhcp-parameter-request-list, {appended});"
         self.add(self.pick([line, f"if exists dhcp-parameter-request-list {{ {line} }}"]), *codes)

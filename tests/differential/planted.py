@@ -7,13 +7,14 @@ Exit status: 0 all were reported, or nothing can be checked here (it says so); 1
 import itertools
 import re
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
 import imports
 import lab
 from comparison import Difference, Field
+from dhcpd_statements import FORCED_CODES
 from review import Review
 from v6.imports import outcome as outcome6
 from v6.imports import review as review6
@@ -33,7 +34,8 @@ class Fault:
     name: str
     pattern: str
     replacement: str
-    field: Field
+    # A difference in any of these fields reports the fault.
+    fields: Sequence[Field]
 
     def plant(self, text: str) -> str:
         return re.sub(self.pattern, self.replacement, text)
@@ -42,21 +44,19 @@ class Fault:
         texts = ((seed, imports.generate(self.server, seed).text()) for seed in SEEDS)
         seeds = itertools.islice((seed for seed, text in texts if self.plant(text) != text), CONFIGURATIONS_MAX)
         results = (imports.check(self.server, seed, plant=self.plant) for seed in seeds)
-        return any(difference.field == self.field for result in results for difference in result.unannounced)
+        return any(difference.field in self.fields for result in results for difference in result.unannounced)
 
 
 FAULTS = [
-    Fault("dhcpd", "a higher limit", r"lease limit (\d)", r"lease limit 9\1", "address"),
-    Fault("dhcpd", "one limit for all subscribers", r"spawn with .*agent.*;", 'spawn with "all";', "address"),
-    Fault("dhcpd", "another router for hosts", r"(hardware ethernet .*;)", r"\1 option routers 192.0.2.1;", 3),
-    Fault("dhcpd", "another base in a computed file", r"(filename = .*ascii\()16", r"\g<1>10", "file"),
-    Fault(
-        "dhcpd", "an option that is not forced", r"option dhcp-parameter-request-list = concat\(.*(1a).*?\);", "", 26
-    ),
-    Fault("dhcpd", "another DNS name", r'(ddns-hostname = .*"w\d+x)', r"\1y", 81),
-    Fault("kea", "another value from flex_option", r'(?m)("code": 224, "(add|supersede)": .*?w\d+x)', r"\1y", 224),
-    Fault("kea", "another address for subscribers", r"10\.8\.1\.", "10.8.3.", "address"),
-    Fault("dnsmasq", "another router for subscribers", r"(dhcp-option=tag:s\d+,3,)10", r"\g<1>11", 3),
+    Fault("dhcpd", "a higher limit", r"lease limit (\d)", r"lease limit 9\1", ["address"]),
+    Fault("dhcpd", "one limit for all subscribers", r"spawn with .*agent.*;", 'spawn with "all";', ["address"]),
+    Fault("dhcpd", "another router for hosts", r"(hardware ethernet .*;)", r"\1 option routers 192.0.2.1;", [3]),
+    Fault("dhcpd", "another base in a computed file", r"(filename = .*ascii\()16", r"\g<1>10", ["file"]),
+    Fault("dhcpd", "options that are not forced", r"option dhcp-parameter-request-list = .*?;", "", FORCED_CODES),
+    Fault("dhcpd", "another DNS name", r'(ddns-hostname = .*"w\d+x)', r"\1y", [81]),
+    Fault("kea", "another value from flex_option", r'(?m)("code": 224, "(add|supersede)": .*?w\d+x)', r"\1y", [224]),
+    Fault("kea", "another address for subscribers", r"10\.8\.1\.", "10.8.3.", ["address"]),
+    Fault("dnsmasq", "another router for subscribers", r"(dhcp-option=tag:s\d+,3,)10", r"\g<1>11", [3]),
 ]
 
 # Parts of advice about a host. No such entry is about a value that the configuration does not contain.
