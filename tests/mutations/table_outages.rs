@@ -79,4 +79,18 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
             "a_server_behind_a_one_way_firewall",
         ]),
     },
+    Mutation {
+        name: "MergeBeforeSync",
+        breaks: "AV-J6: a batch skips a record whose replacement is not durable",
+        file: "replication/raft/src/driver.rs",
+        text: "log.append_journal(Vec::new(), on_durable)",
+        by: "{ on_durable(Ok(())); Ok(()) }",
+        noticed: Noticed::Test(&[
+            "--package",
+            "replication-raft",
+            "--test",
+            "simulated",
+            "a_record_whose_replacement_is_lost",
+        ]),
+    },
 ];

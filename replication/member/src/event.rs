@@ -120,6 +120,7 @@ pub enum Action {
     /// Send these commands to the leader.
     Propose(Ticket, Vec<Command>),
     /// Send journal records to the leader: those after this record number, and at most this many.
+    /// They must be read from one state of the journal, and that state must be durable first.
     MergeJournal(Ticket, u64, usize),
     /// Delete the journal records up to this number.
     ForgetJournal(u64),

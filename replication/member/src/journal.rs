@@ -227,9 +227,10 @@ impl Journal {
         self.records.is_empty()
     }
 
-    /// Deletes all records, because they are merged.
-    pub fn clear(&mut self) {
-        *self = Journal { last_sequence: self.last_sequence, ..Journal::default() };
+    /// Removes all records, because they are merged, and returns them.
+    pub fn clear(&mut self) -> Journal {
+        let empty = Journal { last_sequence: self.last_sequence, ..Journal::default() };
+        std::mem::replace(self, empty)
     }
 
     /// Adds a record. Returns the number of the record that it replaces.

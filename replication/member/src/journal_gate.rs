@@ -211,13 +211,14 @@ impl JournalGate {
         exchanges.filter(|exchange| !known.contains(exchange)).map(Command::RecordEnd).collect()
     }
 
-    /// Deletes all records, if the gate is closed and the ledger has merged them all up to this
-    /// number.
-    pub fn forget(&mut self, through: u64) {
-        if self.open.is_none() && through >= self.journal.last_sequence() {
-            self.journal.skip_to(through);
-            self.journal.clear();
+    /// Removes all records, if the gate is closed and the ledger has merged them all up to this
+    /// number. It returns them, because freeing a million takes too long to do it under a lock.
+    pub fn forget(&mut self, through: u64) -> Option<Journal> {
+        if self.open.is_some() || through < self.journal.last_sequence() {
+            return None;
         }
+        self.journal.skip_to(through);
+        Some(self.journal.clear())
     }
 
     /// The newest record number that was ever used.

@@ -234,7 +234,8 @@ impl Member {
         }
         self.watch_quorum(facts, globals);
         self.compare_states(facts, globals, &mut actions);
-        self.watch_return(facts, globals);
+        self.watch_merge(facts, globals, &mut actions);
+        self.watch_return(globals);
         while let Some(next) = self.next_phase(facts, globals) {
             self.enter(next, facts, globals, &mut actions);
         }
@@ -381,12 +382,8 @@ impl Member {
         }
     }
 
-    /// Notes the progress of the merge, and the log index at which this member's return was applied
-    /// at the latest.
-    fn watch_return(&mut self, facts: &Facts<'_>, globals: &Globals) {
-        if self.phase == Phase::Merging {
-            self.merge.observe(merged_sequence(globals, self.me), facts.boot);
-        }
+    /// Notes the log index at which this member's return was applied at the latest.
+    fn watch_return(&mut self, globals: &Globals) {
         let own = globals.members.get(&self.me).filter(|own| self.is_in_session(own));
         if self.phase == Phase::Asking && own.is_some() {
             self.returned_index.get_or_insert(globals.applied_index);

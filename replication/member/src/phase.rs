@@ -6,7 +6,7 @@
 //! | `NewEpoch` | silent: starting | no | the first command of the new epoch is applied |
 //! | `Renewing` | silent: returning | no | a new session number is on the disk |
 //! | `Waiting` | silent: no quorum (1) | no | a quorum is trusted, or isolated service is allowed |
-//! | `Isolated` | isolated | yes, journal first | a quorum is trusted, or the authority is over |
+//! | `Isolated` | isolated | yes, journal first | a quorum is trusted (3), or the authority is over |
 //! | `Merging` | silent: returning | no | the journal is merged, a batch times out, or the quorum is lost |
 //! | `Asking` | silent: returning | no | the return succeeds or fails, or the quorum is lost |
 //! | `Serving` | quorum, or sole | yes, log first | the quorum or this member counts as lost |
@@ -18,6 +18,8 @@
 //! (1) Before the first contact with a quorum it is "starting", and without a vote "not a voter".
 //!
 //! (2) A rolled-back member that may keep its id shows "starting", until it restarts to rebuild.
+//!
+//! (3) Most of a large journal is merged before the phase ends; see `merge_progress.rs`.
 //!
 //! Every phase above `Failed` also ends with a slow or failed disk, when the member is replaced, or
 //! when its state differs. `knowledge.rs` says what leasequeries get in each phase.

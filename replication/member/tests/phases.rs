@@ -289,6 +289,31 @@ fn a_return_that_is_never_committed_is_a_failure_of_the_quorum() {
     assert!(actions.contains(&Action::Log(LogEvent::ReturnTimedOut)), "{actions:?}");
 }
 
+// proves [AV-J6] [AV-D3]
+#[test]
+fn a_large_journal_is_merged_without_a_pause_in_service_even_if_the_merge_stalls() {
+    let mut voter = OnlyVoter::new();
+    voter.serve();
+    (voter.disk.journal_len, voter.disk.journal_last) = (1_000, 1_000);
+    voter.disk.journal_durable = 1_000;
+    voter.commit(vec![Command::ContactRestored { member: ME, session: Session(6) }]);
+    voter.handle(Event::Tick);
+    let actions = voter.handle(Event::SessionStored(voter.member.session()));
+    let is_batch = |action: &Action| matches!(action, Action::MergeJournal(_, 0, _));
+    let Action::MergeJournal(ticket, ..) = actions[place(&actions, is_batch)] else {
+        unreachable!()
+    };
+    assert_eq!(voter.mode(), Mode::Isolated);
+
+    voter.handle(Event::Outcome(ticket, None));
+    let mut actions = Vec::new();
+    while !actions.contains(&Action::Log(LogEvent::ReturnTimedOut)) {
+        actions = voter.handle(Event::Tick);
+        assert_eq!(voter.mode(), Mode::Isolated);
+        assert!(voter.now < 3_000, "the merge never times out");
+    }
+}
+
 #[test]
 fn a_change_of_voters_that_lost_its_leader_is_completed() {
     let mut voter = OnlyVoter::new();

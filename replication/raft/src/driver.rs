@@ -313,8 +313,12 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
             Action::MergeJournal(ticket, follows, len) => self.merge_journal(ticket, follows, len),
             Action::ForgetJournal(through) => {
                 tracing::info!(event = "journal_merged", session = self.member.session().0);
-                self.journal.gate.write().forget(through);
-                self.disk_worker().queue(move |log| log.forget_journal(through));
+                let records = self.journal.gate.write().forget(through);
+                self.disk_worker().queue(move |log| {
+                    let forgotten = log.forget_journal(through);
+                    drop(records);
+                    forgotten
+                });
             }
             Action::HandOverLead(to) => self.ask(DriverRequest::HandOverLead(to)),
             Action::AddVoters(voters) => self.ask(DriverRequest::AddVoters(voters)),
@@ -380,18 +384,27 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
     /// Proposes to merge the next records of the journal. The disk worker reads them, so that a
     /// slow disk does not delay the driver.
     fn merge_journal(&self, ticket: Ticket, follows: u64, len: usize) {
+        // The journal may be open. Later records are left out, because they are newer than `now`.
+        let last = self.journal.gate.read().last_sequence();
         let now = self.promise_time();
         let mut commands = {
             let view = self.ledger.view();
             self.journal.gate.read().plan_ends(&*view, now.lease)
         };
         let (proposals, on_outcome) = (Arc::clone(&self.proposals), self.on_outcome(ticket));
+        let lifecycle = Arc::clone(&self.lifecycle);
         self.disk_worker().queue(move |log| {
             let records = read_journal(log, follows).take(len);
             let records = records.collect::<Result<Vec<_>, _>>()?;
+            let records = records.into_iter().take_while(|record| record.sequence <= last);
             commands.extend(plan_merges(records, follows, now));
-            proposals.propose(Proposer::Member, commands, on_outcome);
-            Ok(())
+            // [AV-J6] The batch skips replaced records. If a crash undid their replacement, they
+            // would reappear with numbers that count as merged.
+            let on_durable = Box::new(move |durable: Result<(), StorageError>| match durable {
+                Ok(()) => proposals.propose(Proposer::Member, commands, on_outcome),
+                Err(error) => lifecycle.fail(&error),
+            });
+            log.append_journal(Vec::new(), on_durable)
         });
     }
 

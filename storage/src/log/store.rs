@@ -122,7 +122,7 @@ pub trait LogStore: Send + Sync + 'static {
 
     /// Adds records to the journal and deletes those that they replace. Both are visible when this
     /// returns. The first number must follow [`JournalBounds::last_used`], and each other one the
-    /// number before it.
+    /// number before it. Without records, it only reports when all earlier writes are durable.
     ///
     /// # Errors
     /// [`StorageError::JournalGap`] if a number does not follow. Nothing is added then.

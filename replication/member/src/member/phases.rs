@@ -29,7 +29,7 @@ impl Member {
             return Some(Phase::Stalled);
         }
         let now = facts.boot;
-        let has_quorum = self.quorum.is_in_contact(now) && self.quorum.works(now);
+        let has_quorum = self.has_quorum(now);
         let own = globals.members.get(&self.me).filter(|own| !own.removed);
         let votes = facts.raft.is_voter(self.me) || globals.draining.contains(&self.me);
         match self.phase {
@@ -48,8 +48,12 @@ impl Member {
                 let may_isolate = self.may_isolate(facts, globals);
                 // A member that may not serve without a quorum is silent already. It returns at
                 // once, although the quorum has not been steady for long enough.
-                let is_trusted = has_quorum && (self.quorum.is_trusted(now) || !may_isolate);
+                let is_trusted = has_quorum && (self.trusts_quorum(now) || !may_isolate);
                 let next = match (is_trusted && votes && own.is_some(), may_isolate) {
+                    // [AV-J6] Clients cannot wait for the merge of a large journal.
+                    (true, true) if self.merge.needs_pass(facts.disk.journal_last) => {
+                        Phase::Isolated
+                    }
                     (true, _) => Phase::Merging,
                     (false, true) => Phase::Isolated,
                     (false, false) => Phase::Waiting,
@@ -88,6 +92,41 @@ impl Member {
                 is_lost.then_some(Phase::Renewing)
             }
             Phase::Failed | Phase::Replaced | Phase::Differing => None,
+        }
+    }
+
+    fn has_quorum(&self, now: BootTime) -> bool {
+        self.quorum.is_in_contact(now) && self.quorum.works(now)
+    }
+
+    /// A merge in progress has its own timeout. On a slow link, its batches cause gaps in the log.
+    fn trusts_quorum(&self, now: BootTime) -> bool {
+        self.merge.is_in_pass() || self.quorum.is_trusted(now)
+    }
+
+    /// True if this member should merge its journal while it keeps serving.
+    fn may_merge_isolated(&self, now: BootTime) -> bool {
+        self.phase == Phase::Isolated && self.has_quorum(now) && self.trusts_quorum(now)
+    }
+
+    /// Notes the progress of the merge. Without a merge in progress, it prepares the next attempt.
+    pub(super) fn watch_merge(
+        &mut self,
+        facts: &Facts<'_>,
+        globals: &Globals,
+        actions: &mut Vec<Action>,
+    ) {
+        let (now, merged) = (facts.boot, merged_sequence(globals, self.me));
+        self.merge.observe(merged, now);
+        let is_in_pass = self.merge.is_in_pass() && self.may_merge_isolated(now);
+        // [AV-D3] [AV-N2] A pass that stalls is a failed return too.
+        let has_stalled = is_in_pass && self.is_overdue(self.merge.moved_at, facts, globals);
+        if has_stalled {
+            self.quorum.failed(now);
+            actions.push(Action::Log(LogEvent::ReturnTimedOut));
+        }
+        if has_stalled || !is_in_pass && self.phase != Phase::Merging {
+            self.merge = MergeProgress::begin(merged, now);
         }
     }
 
@@ -267,6 +306,7 @@ impl Member {
                 actions.push(Action::StoreSession(self.session));
             }
             Phase::Isolated => actions.push(Action::OpenJournal(self.number)),
+            Phase::Merging if self.merge.is_in_pass() => self.merge.end_passes(),
             Phase::Merging => {
                 self.merge = MergeProgress::begin(merged_sequence(globals, self.me), now);
             }
@@ -341,6 +381,10 @@ impl Member {
         globals: &Globals,
         actions: &mut Vec<Action>,
     ) {
+        let merges_isolated = self.may_merge_isolated(facts.boot);
+        if merges_isolated {
+            self.merge.continue_passes(facts.disk.journal_last);
+        }
         if self.way_back.is_some() || facts.boot < self.way_back_at {
             return;
         }
@@ -355,13 +399,20 @@ impl Member {
                 // used again for another one.
                 let is_durable = facts.disk.journal_durable >= facts.disk.journal_last;
                 if is_durable && merged < facts.disk.journal_last {
-                    let ticket = self.ticket();
-                    self.way_back = Some(ticket);
-                    actions.push(Action::MergeJournal(ticket, merged, self.merge.batch_len));
+                    self.send_batch(merged, actions);
                 }
+            }
+            (Phase::Isolated, _) if merges_isolated && self.merge.is_in_pass() => {
+                self.send_batch(merged_sequence(globals, self.me), actions);
             }
             _ => {}
         }
+    }
+
+    fn send_batch(&mut self, merged: u64, actions: &mut Vec<Action>) {
+        let ticket = self.ticket();
+        self.way_back = Some(ticket);
+        actions.push(Action::MergeJournal(ticket, merged, self.merge.batch_len));
     }
 
     pub(super) fn ticket(&mut self) -> Ticket {

@@ -80,34 +80,75 @@ fn a_server_behind_a_one_way_firewall_keeps_serving() {
     }
 }
 
-// proves [AV-N2]
+/// Isolates the second server, and lets it grant this many leases.
+async fn fill_journal(
+    network: &MemoryNetwork,
+    machines: &[Machine],
+    records: usize,
+) -> Vec<LeaseKey> {
+    for other in machines.iter().filter(|machine| machine.id != 2) {
+        network.cut(&address(other.id), &address(2));
+        network.cut(&address(2), &address(other.id));
+    }
+    let member = &machines[1].member;
+    member.wait_for_mode(|mode| mode == Mode::Isolated, TIMEOUT).await;
+    let addresses = owned(member, records);
+    let binds = (1..).zip(&addresses).map(|(client, at)| short_bind(client, *at));
+    member.propose_many(binds.collect(), Box::new(drop));
+    SimRuntime::sleep(Duration::from_secs(3)).await;
+    addresses
+}
+
+// proves [AV-N2] [AV-J6]
 #[test]
-fn a_large_journal_is_merged_over_a_slow_link_in_one_attempt() {
+fn a_large_journal_is_merged_over_a_slow_link_while_renewals_continue() {
     for (bytes_per_second, records) in [(8_000, 600), (125_000, 6_000)] {
         SimRuntime::with_seed(1).block_on(async {
             let network = Arc::new(MemoryNetwork::default());
             let machines = group(&network, &WITH_WITNESS[..2]).await;
             let member = &machines[1].member;
-            network.cut(&address(1), &address(2));
-            network.cut(&address(2), &address(1));
-            member.wait_for_mode(|mode| mode == Mode::Isolated, TIMEOUT).await;
-            let addresses = owned(member, records);
-            let binds = (1..).zip(&addresses).map(|(client, at)| short_bind(client, *at));
-            member.propose_many(binds.collect(), Box::new(drop));
-            SimRuntime::sleep(Duration::from_secs(3)).await;
+            let addresses = fill_journal(&network, &machines, records).await;
 
             let latency = Duration::from_millis(20);
             network.set_link(&address(2), Link { latency, bytes_per_second, loses_one_of: 1_000 });
             network.heal_all();
-            member.wait_for_mode(|mode| mode != Mode::Isolated, TIMEOUT).await;
-            let begun = elapsed();
-            let mode = member.wait_for_mode(Mode::serves, Duration::from_secs(60)).await;
-            assert_eq!(mode, Mode::Quorum, "{bytes_per_second} B/s, after {:?}", elapsed() - begun);
-            assert!(elapsed() - begun > Duration::from_secs(5), "the merge outlasts a timeout");
+            for (seconds, mode) in [(5, Mode::Isolated), (55, Mode::Quorum)] {
+                let time = Duration::from_secs(seconds);
+                let silence = longest_silence(member, Some(addresses[0]), time).await;
+                assert!(silence < Duration::from_secs(2), "{bytes_per_second} B/s: {silence:?}");
+                assert_eq!(member.mode(), mode, "{bytes_per_second} B/s");
+            }
             let view = machines[0].member.view();
             assert!(addresses.iter().all(|address| view.binding(*address).is_some()));
         });
     }
+}
+
+// proves [AV-J6]
+#[test]
+fn a_record_whose_replacement_is_lost_in_a_crash_is_still_merged() {
+    SimRuntime::with_seed(1).block_on(async {
+        let network = Arc::new(MemoryNetwork::default());
+        let mut machines = group(&network, &WITH_WITNESS).await;
+        let addresses = fill_journal(&network, &machines, 600).await;
+        network.heal_all();
+        while machines[0].member.view().binding(addresses[0]).is_none() {
+            SimRuntime::sleep(Duration::from_micros(100)).await;
+        }
+
+        // The other two members can commit a batch without this disk.
+        machines[1].hang_disk();
+        let renewal = short_bind(101, addresses[100]);
+        machines[1].member.propose_many(vec![renewal], Box::new(drop));
+        assert_eq!(machines[1].member.mode(), Mode::Isolated);
+        SimRuntime::sleep(Duration::from_millis(500)).await;
+        machines[1].lose_power().await;
+
+        in_quorum(&machines[1].member).await;
+        let view = machines[1].member.view();
+        let lost = Vec::from_iter(addresses.iter().filter(|at| view.binding(**at).is_none()));
+        assert!(lost.is_empty(), "{lost:?}");
+    });
 }
 
 // proves [AV-I6]

@@ -12,8 +12,9 @@ use replication_raft::{
     Clock, Entropy, KEPT_MARKS, MemberHandle, MemberOptions, MemberResources, MemoryLedger,
     is_rebuild_due, mark_as_unproven,
 };
-use std::sync::Arc;
+use std::cell::RefCell;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 use storage::memory::{MemoryLogStore, OnSyncDue};
 use storage::{LogStore, Marks};
@@ -120,6 +121,11 @@ pub async fn wants_restart(member: &SimMember) -> bool {
     SimRuntime::timeout(Duration::from_micros(1), member.wants_restart()).await.is_ok()
 }
 
+thread_local! {
+    /// A simulation runs on one thread.
+    static HUNG_DISK: RefCell<Weak<MemoryLogStore>> = const { RefCell::new(Weak::new()) };
+}
+
 /// Creates a disk that syncs all waiting writes together, in 1 ms.
 fn spinning(make: impl FnOnce(OnSyncDue) -> MemoryLogStore) -> Arc<MemoryLogStore> {
     let sync_due = Arc::new(Notify::new());
@@ -133,7 +139,9 @@ fn spinning(make: impl FnOnce(OnSyncDue) -> MemoryLogStore) -> Arc<MemoryLogStor
             sync_due.notified().await;
             SimRuntime::sleep(Duration::from_millis(1)).await;
             let Some(log) = weak.upgrade() else { return };
-            log.sync();
+            if !HUNG_DISK.with_borrow(|hung| hung.ptr_eq(&weak)) {
+                log.sync();
+            }
         }
     }));
     log
@@ -182,6 +190,11 @@ impl Machine {
         }
         let Machine { id, role, place, network, entropy, log, ledger, .. } = &*self;
         self.member = start(*id, *role, place, network, entropy, log, ledger).await;
+    }
+
+    /// Lets the disk complete no more syncs until the next power failure.
+    pub fn hang_disk(&self) {
+        HUNG_DISK.set(Arc::downgrade(&self.log));
     }
 
     /// Simulates a power failure and a restart: writes that were not synced are lost.
