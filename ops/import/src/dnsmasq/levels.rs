@@ -301,8 +301,13 @@ impl Importer<'_> {
             }
         }
         let mut own = Parameters::default();
-        let changed = level.options.iter().filter(|it| outer.options.get(it.0) != Some(it.1));
-        for (code, cases) in changed {
+        for (code, cases) in &level.options {
+            // An unknown range may have another `dhcp-boot` line, which this level's replaces.
+            let replaces_boot =
+                outer.is_assumed && level.boot != outer.boot && self.options.is_set_by_boot(*code);
+            if outer.options.get(code) == Some(cases) && !replaces_boot {
+                continue;
+            }
             let line = self.options.by_code.get(code).and_then(|lines| lines.last());
             let place = line.map_or(place, |line| &line.place);
             let has_outer = outer.options.get(code).into_iter().flatten().any(|it| it.1.is_some());
@@ -317,7 +322,7 @@ impl Importer<'_> {
                     own.lease.rebind = it.as_ref().and_then(time).map(LeasePart::Seconds)
                 }
                 (58 | 59, _) => self.report.missing(place, "T1 and T2", TIMERS_PER_SUBNET),
-                _ => own.set_cases(*code, cases.clone(), has_outer, place),
+                _ => own.set_cases(*code, cases.clone(), has_outer || replaces_boot, place),
             }
         }
         // A field needs no value if all clients get the one of the outer level.

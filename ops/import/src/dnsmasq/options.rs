@@ -264,6 +264,19 @@ impl OptionLines {
         lines.find(|it| oracle.holds(&setting.all_tags.condition(&it.1))).map(|it| &it.2)
     }
 
+    /// True if a `dhcp-boot` line sets this option for some clients.
+    pub(super) fn is_set_by_boot(&self, code: u8) -> bool {
+        self.boots.iter().any(|(_, _, boot)| self.boot_option(boot, code).is_some())
+    }
+
+    fn boot_option<'b>(&self, boot: &'b Boot, code: u8) -> Option<&'b String> {
+        match code {
+            66 if !self.keeps_header => boot.server_name.as_ref(),
+            67 if !self.keeps_header => boot.file.as_ref(),
+            _ => None,
+        }
+    }
+
     /// Returns the boot fields of a client. Those that it does not get are empty.
     pub(super) fn boot_fields(&self, setting: &Setting<'_>, oracle: &mut Oracle<'_>) -> Boot {
         let boot = self.boot_line(setting, oracle).cloned().unwrap_or_else(|| {
@@ -298,10 +311,8 @@ impl OptionLines {
     ) -> Option<OptionSetting> {
         if matches!(code, 66 | 67) && !self.keeps_header {
             let boot = self.boot_line(setting, oracle);
-            let text =
-                boot.and_then(|it| if code == 66 { &it.server_name } else { &it.file }.clone());
-            if let Some(text) = text {
-                return Some(OptionSetting::usual(text));
+            if let Some(text) = boot.and_then(|boot| self.boot_option(boot, code)) {
+                return Some(OptionSetting::usual(text.clone()));
             }
         }
         let sending = |is_forced| if is_forced { Sending::Always } else { Sending::Usual };

@@ -247,10 +247,11 @@ fn a_host_without_an_address_does_not_inherit_the_boot_server_of_a_range() {
     let hosts =
         (0..20).map(|n| format!("dhcp-host=id:c{n},set:own{n}\ndhcp-boot=tag:own{n},image{n}\n"));
     let pools = "dhcp-range=set:far,10.0.20.100,10.0.20.199,255.255.255.0\n\
-        dhcp-range=10.0.20.200,10.0.20.209,255.255.255.0\ndhcp-boot=tag:far,loader,,10.0.0.9";
+        dhcp-range=10.0.20.200,10.0.20.209,255.255.255.0\ndhcp-boot=tag:far,loader,tftp,10.0.0.9";
     let text = format!("{RANGE}\n{pools}\n{}", String::from_iter(hosts));
     let entry = r#""boot":{"file":"image7","next_server":"10.0.10.1""#;
-    check([("dnsmasq.conf", &text)], &["This host has no address", entry]);
+    let options = r#""bootfile-name":"image7","tftp-server-name":{"send":"never"}"#;
+    check([("dnsmasq.conf", &text)], &["This host has no address", entry, options]);
 }
 
 #[test]
