@@ -105,13 +105,20 @@ def is_set_by_subscriber(claim: Claim) -> bool:
     return claim.is_about(*fields_of(claim.subscriber_blocks()), *tagged)
 
 
+def is_set_by_plan(claim: Claim) -> bool:
+    """True for a field that depends on the tag of a plan, which `tag-if` derives from the subscriber's tag."""
+    derived = (re.findall(r"set:(\w+)", line.text)[0] for line in claim.lines(r"^tag-if=.*tag:!?gold\b"))
+    tags = "|".join(["gold", *derived])
+    return any(claim.is_about(*line.fields) for line in claim.lines(rf"tag:!?({tags})\b"))
+
+
 def is_hidden_by_host(claim: Claim) -> bool:
     """True for the address and the values of a subscriber, if the client also has a host of its own."""
     subscriber = claim.site.lines_of.get(claim.difference.client.mac)
     if not subscriber or not claim.hosts():
         return False
     is_own_address = claim.is_about("address") and claim.difference.addresses[0] == subscriber.address
-    return is_own_address or is_set_by_subscriber(claim)
+    return is_own_address or is_set_by_subscriber(claim) or is_set_by_plan(claim)
 
 
 def is_value_of_subscriber(claim: Claim) -> bool:
@@ -244,6 +251,15 @@ def is_from_other_range(claim: Claim) -> bool:
     )
 
 
+def is_dropped_conditional(claim: Claim) -> bool:
+    fields = {"boot fields": ["file", "server-name", "next-server"], "lease time": [LEASE_TIME]}
+    parts = re.findall(r"\((.*?)\)", claim.entry.subject)[0].split(", ")
+    dropped = (field for part in parts for field in fields.get(part) or [int(part.removeprefix("option "))])
+    # The entry names the first range of the subnet. The generated subnets differ in their second octet.
+    network = re.match(r"\d+\.\d+\.", claim.difference.client.relay or SERVER)
+    return claim.is_about(*dropped) and bool(network and network[0] in claim.statement.text)
+
+
 def is_refused_reservation(claim: Claim) -> bool:
     return claim.is_its_client() and claim.is_about("address") and claim.difference.old is None
 
@@ -263,6 +279,7 @@ DNSMASQ: Rules = SUBSCRIBERS | {
     "gets an address from another range on the link": is_from_other_range,
     "or another of its identifiers selects": lambda claim: claim.is_its_subscriber() and is_set_by_subscriber(claim),
     "depends on too many tags": is_dropped_option,
+    "too many conditional settings": is_dropped_conditional,
     "sent this host name even to a client": lambda claim: (
         claim.is_value_of(claim.hosts()) and (claim.is_its_value() or is_forced_name(claim))
     ),

@@ -61,6 +61,18 @@ pub(crate) struct When {
     pub(crate) parameters: Parameters,
 }
 
+impl When {
+    /// Names the settings and their clients for the review.
+    pub(crate) fn shown(&self) -> String {
+        let Parameters { lease, boot, options, .. } = &self.parameters;
+        let mut parts = Vec::from_iter(options.keys().map(|code| format!("option {code}")));
+        parts.extend((*boot != Boot::default()).then(|| "boot fields".to_owned()));
+        parts.extend((*lease != LeaseTimes::default()).then(|| "lease time".to_owned()));
+        let clients = self.condition.text().map(|text| format!(" for {text}"));
+        format!("conditional settings ({}){}", parts.join(", "), clients.unwrap_or_default())
+    }
+}
+
 /// The place makes no difference to a client.
 impl PartialEq for When {
     fn eq(&self, other: &When) -> bool {

@@ -113,7 +113,7 @@ impl Network {
                 match &reason {
                     Some(reason) => {
                         let advice = format!("{reason} Add a [[class]] for these clients.");
-                        report.missing(&when.place, "conditional settings", advice);
+                        report.missing(&when.place, &when.shown(), advice);
                     }
                     None => room -= 1,
                 }
