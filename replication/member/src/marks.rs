@@ -24,6 +24,8 @@ use windows::{Opening, Windows};
 
 /// The maximum number of pools with windows. It limits the size of a write.
 const POOLS_MAX: usize = 16_384;
+/// The average number of pools that one write compares with the configuration.
+const POOLS_CHECKED_PER_WRITE: usize = 256;
 
 /// The addresses from which a member may have proposed promises.
 #[derive(Clone, Debug)]
@@ -33,6 +35,8 @@ pub struct Marks {
     barred: Vec<KeyRange>,
     /// The windows of each pool. Each is in every write from its first one until it is dropped.
     pools: BTreeMap<KeyRange, Windows>,
+    /// The number of writes since `pools` was compared with the configuration.
+    unchecked_writes: usize,
     /// The newest proposed address of each pool that was used since the last write.
     used: BTreeMap<KeyRange, LeaseKey>,
     /// The free addresses of each proposal without an outcome.
@@ -62,8 +66,9 @@ pub struct Marking {
 impl Marks {
     /// Creates the marks from those that the disk holds.
     pub fn load(me: MemberId, barred: Vec<KeyRange>) -> Marks {
-        let (pools, used, undecided) = Default::default();
-        Marks { me, barred, pools, used, undecided, number: 0, durable: 0, returned: 0 }
+        let (pools, unchecked_writes, used, undecided) = Default::default();
+        let (number, durable, returned) = (0, 0, 0);
+        Marks { me, barred, pools, unchecked_writes, used, undecided, number, durable, returned }
     }
 
     /// Marks the free addresses that these commands promise. Returns `None` if there are none.
@@ -99,13 +104,24 @@ impl Marks {
         Some(Marking { proposal, write: must_write.then(|| self.all()) })
     }
 
-    /// Adds the windows that will be needed soon, and drops those of pools that have changed.
+    /// Adds the windows that will be needed soon.
     fn prepare_write(&mut self, opened: &BTreeSet<KeyRange>, view: &impl LedgerView) {
         for (pool, last) in std::mem::take(&mut self.used) {
             if let Some(windows) = self.pools.get_mut(&pool).filter(|_| !opened.contains(&pool)) {
                 windows.open_next(last, &Opening { me: self.me, pool, view, write: self.number });
             }
         }
+        self.unchecked_writes += 1;
+        if self.unchecked_writes * POOLS_CHECKED_PER_WRITE >= self.pools.len()
+            || self.pools.len() > POOLS_MAX
+        {
+            self.drop_pools(opened, view);
+        }
+    }
+
+    /// Drops the windows of pools that have changed. Until then, they only mark more addresses.
+    fn drop_pools(&mut self, opened: &BTreeSet<KeyRange>, view: &impl LedgerView) {
+        self.unchecked_writes = 0;
         let exists =
             |pool: &KeyRange| Layout::of(view).pool_of(pool.first_address()) == Some(*pool);
         self.pools.retain(|pool, windows| !windows.is_empty() && exists(pool));
@@ -116,9 +132,10 @@ impl Marks {
 
     /// Returns all marks, ascending and apart from each other.
     fn all(&self) -> Vec<KeyRange> {
-        let undecided = self.undecided.values().flatten().map(|it| KeyRange::one(*it));
-        let windows = self.pools.values().flat_map(Windows::ranges);
-        KeyRange::union(self.barred.iter().copied().chain(windows).chain(undecided).collect())
+        let mut all = self.barred.clone();
+        self.pools.values().for_each(|windows| all.extend(windows.ranges()));
+        all.extend(self.undecided.values().flatten().map(|address| KeyRange::one(*address)));
+        KeyRange::union(all)
     }
 
     /// Notes that the write for this proposal is durable. Returns false if the member has returned

@@ -232,7 +232,8 @@ impl KeyRange {
 
     /// The keys of all these ranges, as ranges that ascend and do not touch.
     pub fn union(mut ranges: Vec<KeyRange>) -> Vec<KeyRange> {
-        ranges.sort_unstable();
+        // Unlike `sort_unstable`, this is fast for ranges that are nearly in order.
+        ranges.sort();
         ranges.dedup_by(|next, kept| {
             let touches = next.vpn == kept.vpn
                 && next.first.to_bits().saturating_sub(1) <= kept.last.to_bits();
