@@ -168,8 +168,8 @@ pub fn plan_disowns(
             continue;
         }
         let mine = view.free_count(me, pool);
-        let counts = serving.iter().map(|id| view.free_count(*id, pool));
-        let least = counts.min().unwrap_or(0);
+        let others = serving.iter().filter(|id| **id != me);
+        let least = others.map(|id| view.free_count(*id, pool)).fold(mine, u64::min);
         if least.saturating_mul(2) < mine && mine - least >= 2 {
             disown_from_the_end(view, me, pool, (mine - least) / 2, &held_in, &mut commands);
         }
