@@ -3,6 +3,8 @@
 
 use std::fmt::Write;
 use std::fs;
+use std::path::Path;
+use std::process::Command;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
@@ -134,6 +136,10 @@ pub(crate) struct LoadedMore {
     written: u64,
     /// The longest time for applying a batch of log entries.
     longest_apply: Duration,
+    /// The size of the data directory at rest, in bytes.
+    disk: u64,
+    /// The time until the server is ready after SIGKILL.
+    killed: Duration,
 }
 
 /// Loads so many bindings into a member of ours. With `one_mac`, all clients have the same hardware
@@ -156,15 +162,29 @@ pub(crate) fn load_more(
     ensure!(done == u64::from(bindings), "only {done} of {bindings} clients got an address");
     let resident = resident_octets(id)?;
     let longest = lab.metric(case, &name, "leasehold_apply_longest_seconds", &[])?;
+    let written = written_at_rest(id)?;
+    let disk = disk_usage(&running.file(&format!("{name}/data")))?;
+    let killed = restart(lab, case, "kill", &name)?;
+    let held = lab.metric(case, &name, "leasehold_addresses", &["state=\"active\""])?;
+    ensure!(held >= f64::from(bindings), "only {held} leases are left after the restart");
     Ok(LoadedMore {
         case: case.name,
         one_mac,
         bindings: done,
         seconds: summary["seconds"].as_f64().unwrap_or(0.0),
         resident,
-        written: written_at_rest(id)?,
+        written,
         longest_apply: Duration::from_secs_f64(longest),
+        disk,
+        killed,
     })
+}
+
+/// Returns the bytes that a directory occupies, including preallocated space.
+fn disk_usage(directory: &Path) -> Result<u64> {
+    let output = Command::new("du").arg("-sB1").arg(directory).output().context("cannot run du")?;
+    let text = String::from_utf8_lossy(&output.stdout);
+    text.split('\t').next().and_then(|bytes| bytes.parse().ok()).context("du printed no size")
 }
 
 /// Waits until the process has hardly written to its disk for a while, and returns all octets that
@@ -224,22 +244,25 @@ pub(crate) fn growth_table<'a>(out: &mut String, loaded: impl Iterator<Item = &'
         out,
         "### Growth with the number of leases\n\n\
          | server | leases | new clients per second | resident MiB | resident bytes per lease | \
-         bytes written per lease, with compaction | longest `apply` ms |\n\
-         |---|---:|---:|---:|---:|---:|---:|"
+         disk MiB | bytes written per lease, with compaction | longest `apply` ms | \
+         ready after SIGKILL in s |\n\
+         |---|---:|---:|---:|---:|---:|---:|---:|---:|"
     );
     for each in loaded {
         let leases = each.bindings as f64;
         let _ = writeln!(
             out,
-            "| {} | {}{} | {} | {} | {} | {} | {:.1} |",
+            "| {} | {}{} | {} | {} | {} | {} | {} | {:.1} | {:.1} |",
             each.case,
             thousands(leases),
             if each.one_mac { ", all with one MAC" } else { "" },
             thousands(leases / each.seconds),
             each.resident >> 20,
             thousands(each.resident as f64 / leases),
+            each.disk >> 20,
             thousands(each.written as f64 / leases),
             each.longest_apply.as_secs_f64() * 1e3,
+            each.killed.as_secs_f64(),
         );
     }
     let _ = writeln!(out);

@@ -18,6 +18,7 @@ mod failover;
 mod history;
 mod idle;
 mod ipv6;
+mod journal;
 mod kea_api;
 mod leasequery;
 mod many_subnets;

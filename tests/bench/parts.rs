@@ -13,9 +13,9 @@ use crate::measure::{self, Measure, Sample};
 use crate::overview::{self, Overview};
 use crate::turns::{self, Compared};
 use crate::{
-    Options, attacks, baseline, bindings, chart, console, coverage, history, idle, ipv6, kea_api,
-    leasequery, many_subnets, new_member, overload, paced, relaying, report, restarts, routes,
-    scale, slow_disk, subscribers, worst_day,
+    Options, attacks, baseline, bindings, chart, console, coverage, history, idle, ipv6, journal,
+    kea_api, leasequery, many_subnets, new_member, overload, paced, relaying, report, restarts,
+    routes, scale, slow_disk, subscribers, worst_day,
 };
 
 /// The part `growth` loads this many times `--bindings`.
@@ -45,7 +45,7 @@ pub(crate) enum Part {
     Failover,
     /// Memory and start time with many leases
     Bindings,
-    /// Memory, disk writes and pauses with five times as many leases
+    /// Memory, disk, start time and pauses with five times as many leases
     Growth,
     /// Leasequeries over UDP and in bulk, with many leases
     Leasequery,
@@ -53,6 +53,8 @@ pub(crate) enum Part {
     History,
     /// A server with an empty disk joins under load
     Join,
+    /// Renewals while a partner returns to a server with many leases in its journal
+    Journal,
     /// Every sync takes 2 ms longer
     SlowDisk,
     /// Twice as many new clients as the servers can serve
@@ -102,7 +104,7 @@ impl Part {
             Part::Bindings => &[SINGLE, PAIR, KEA],
             Part::Leasequery => &[SINGLE, NULL_SERVER, ISC],
             Part::Growth | Part::History | Part::LargeConfig | Part::Subscribers => &[SINGLE],
-            Part::Console => &[PAIR],
+            Part::Console | Part::Journal => &[PAIR],
             Part::Join | Part::Idle => &[WITNESS],
             Part::SlowDisk | Part::Overload | Part::Routes | Part::Coverage => &[PAIR],
             Part::Restarts => &[PAIR, WITNESS],
@@ -206,6 +208,11 @@ impl<'a> Bench<'a> {
                 for joined in self.each(&cases, join) {
                     new_member::table(out, bindings, &joined);
                 }
+            }
+            Part::Journal => {
+                let rounds = (0..rounds).flat_map(|_| &cases);
+                let rows = self.each(rounds, |case| journal::measure(lab, case, bindings));
+                out.extend([journal::HEAD, &rows.concat(), "\n"]);
             }
             Part::SlowDisk => {
                 let delay = |case: &Case| slow_disk::measure(lab, case, duration, rounds);
