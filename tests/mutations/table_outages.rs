@@ -84,7 +84,7 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         breaks: "AV-J6: a batch skips a record whose replacement is not durable",
         file: "replication/raft/src/driver.rs",
         text: "log.append_journal(Vec::new(), on_durable)",
-        by: "{ on_durable(Ok(())); Ok(()) }",
+        by: "{ (on_durable as Box<dyn FnOnce(_)>)(Ok(())); Ok(()) }",
         noticed: Noticed::Test(&[
             "--package",
             "replication-raft",
