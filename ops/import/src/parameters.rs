@@ -68,9 +68,14 @@ impl When {
         let mut parts = Vec::from_iter(options.keys().map(|code| format!("option {code}")));
         parts.extend((*boot != Boot::default()).then(|| "boot fields".to_owned()));
         parts.extend((*lease != LeaseTimes::default()).then(|| "lease time".to_owned()));
-        let clients = self.condition.text().map(|text| format!(" for {text}"));
-        format!("conditional settings ({}){}", parts.join(", "), clients.unwrap_or_default())
+        show_conditional(&parts, &self.condition)
     }
+}
+
+/// Names conditional settings of either family. A condition without a translation is left out.
+pub(crate) fn show_conditional(parts: &[String], condition: &Condition) -> String {
+    let clients = condition.text().map(|text| format!(" for {text}"));
+    format!("conditional settings ({}){}", parts.join(", "), clients.unwrap_or_default())
 }
 
 /// The place makes no difference to a client.

@@ -29,6 +29,14 @@ fn check(text: &str, pieces: &[&str]) {
 }
 
 #[test]
+fn the_review_names_conditional_settings_that_do_not_fit() {
+    let branch = |n| format!("if option host-name = \"h{n}\" {{ option domain-name \"d{n}\"; }}\n");
+    let subnet = "subnet 10.0.0.0 netmask 255.255.255.0 { range 10.0.0.10 10.0.0.99; }";
+    let text = String::from_iter((0..65).map(branch)) + subnet;
+    check(&text, &["conditional settings (option 15) for option.host-name = \"h0\""]);
+}
+
+#[test]
 fn a_cable_operator_moves_in() {
     check(
         CABLE,

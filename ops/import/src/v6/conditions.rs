@@ -61,7 +61,7 @@ fn settle_level(level: &mut Parameters6, room: usize, report: &mut ImportReport)
         {
             Some(reason) => {
                 let advice = format!("{reason} Add a [[class]] for these clients.");
-                report.missing(&when.place, "conditional settings", advice);
+                report.missing(&when.place, &when.shown(), advice);
             }
             None => level.when.push(when),
         }

@@ -130,6 +130,15 @@ impl Options6 {
         }
     }
 
+    /// Names each option for the review.
+    pub(super) fn names(&self) -> Vec<String> {
+        let name = |(enterprise, code): &Key| match enterprise {
+            Some(enterprise) => format!("sub-option {code} of enterprise {enterprise}"),
+            None => format!("option {code}"),
+        };
+        self.0.keys().map(name).collect()
+    }
+
     pub(crate) fn within(&self, outer: &Options6) -> Options6 {
         Options6(outer.0.clone().into_iter().chain(self.0.clone()).collect())
     }

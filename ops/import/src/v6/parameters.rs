@@ -2,7 +2,7 @@
 
 use super::options::Options6;
 use crate::condition::Condition;
-use crate::parameters::{LeaseTimes, Parameters};
+use crate::parameters::{LeaseTimes, Parameters, show_conditional};
 use crate::report::FileLine;
 use ops_config_file::value::display_duration;
 use serde_json::{Map, Value, json};
@@ -32,6 +32,15 @@ pub(crate) struct When6 {
 }
 
 impl When6 {
+    /// Names the settings and their clients for the review.
+    pub(super) fn shown(&self) -> String {
+        let Parameters6 { common, preferred, options, .. } = &self.parameters;
+        let mut parts = options.names();
+        let has_lease_time = preferred.is_some() || common.lease != LeaseTimes::default();
+        parts.extend(has_lease_time.then(|| "lease time".to_owned()));
+        show_conditional(&parts, &self.condition)
+    }
+
     pub(super) fn keys(&self) -> Vec<(&'static str, Value)> {
         let [lease, _, options] = self.parameters.tables();
         super::given([("match", json!(self.condition.text().unwrap_or_default())), lease, options])

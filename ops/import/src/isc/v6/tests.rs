@@ -24,7 +24,8 @@ fn conditions_keep_the_precedence_of_their_scope() {
     check(branch, &["[[when6]]", imported, "![[class]]"]);
     check(&format!("subnet6 fd00::/64 {{ pool6 {{ range6 fd00::/120; {branch} }} }}"), &[imported]);
     check(&format!("{branch} default-lease-time 900;"), &["!13m20s"]);
-    check(&branch.repeat(65), &["too many conditional settings"]);
+    let dropped = "conditional settings (lease time) for ";
+    check(&branch.repeat(65), &["too many conditional settings", dropped]);
     check("if exists user-class { default-lease-time 800; }", &["this field for DHCPv6"]);
     check("if known { default-lease-time 800; }", &["!13m20s"]);
 }
