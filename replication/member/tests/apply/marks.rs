@@ -85,12 +85,10 @@ fn marks_from_before_a_crash_stay_until_the_member_has_returned() {
     assert!(!server.marks.written(second.proposal), "the marks may be deleted by now");
 }
 
-// proves [AV-Q8]
-#[test]
-fn one_write_serves_many_pools() {
-    const POOLS: usize = 500;
-    let mut cluster = Cluster::new();
-    let pools = (0..POOLS).map(|number| {
+const POOLS: usize = 500;
+
+fn configure_pools(cluster: &mut Cluster, count: usize) -> Vec<KeyRange> {
+    let pools = (0..count).map(|number| {
         let [high, low] = (number as u16).to_be_bytes();
         AddressRange { first: [10, high, low, 1].into(), last: [10, high, low, 250].into() }
     });
@@ -100,15 +98,48 @@ fn one_write_serves_many_pools() {
     let settings = Box::new(Settings { subnets: vec![subnet], ..Settings::default() });
     let replaces_revision = cluster.table.globals().settings.revision;
     cluster.done(A, Command::Configure { replaces_revision, settings });
+    pools
+}
+
+fn server_with_many_pools() -> (Server, Vec<KeyRange>) {
+    let mut cluster = Cluster::new();
+    let pools = configure_pools(&mut cluster, POOLS);
     cluster.settle(&[A, B]);
     for _ in 0..8 {
         for grant in plan_grants(&cluster.table, &[]) {
             cluster.apply_unchecked(W, Session(1), grant);
         }
     }
-    let mut server =
-        Server { cluster, marks: Marks::load(A, Vec::new()), on_disk: Vec::new(), writes: 0 };
+    (Server { cluster, marks: Marks::load(A, Vec::new()), on_disk: Vec::new(), writes: 0 }, pools)
+}
 
+// proves [AV-Q8]
+#[test]
+fn the_windows_of_a_removed_pool_are_dropped_within_two_writes_for_500_pools() {
+    let (mut server, pools) = server_with_many_pools();
+    // The first client of each pool needs a write.
+    let first_client = |server: &mut Server, pool: &KeyRange| {
+        let address = server.cluster.table.next_free(A, *pool).expect("A has addresses there");
+        let (proposal, _) = server.propose(address);
+        server.marks.decided(proposal);
+        address
+    };
+    let marked = Vec::from_iter(pools[2..].iter().map(|pool| first_client(&mut server, pool)));
+    let (removed, kept) = marked.split_last().expect("there are pools");
+    assert!(server.is_marked(*removed));
+
+    configure_pools(&mut server.cluster, POOLS - 1);
+    for pool in &pools[..2] {
+        first_client(&mut server, pool);
+    }
+    assert!(!server.is_marked(*removed));
+    assert!(kept.iter().all(|address| server.is_marked(*address)));
+}
+
+// proves [AV-Q8]
+#[test]
+fn one_write_serves_many_pools() {
+    let (mut server, pools) = server_with_many_pools();
     let serve = |server: &mut Server, client: usize| {
         let pool = pools[stable_hash_64(client.to_be_bytes()) as usize % POOLS];
         let address =
