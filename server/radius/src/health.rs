@@ -82,16 +82,20 @@ pub(crate) struct Health {
     last_reply: Option<Instant>,
     /// The time of the first transmission after the last valid reply.
     silent_since: Option<Instant>,
+    /// The time of the first transmission after the last fault or valid reply.
+    unanswered_since: Option<Instant>,
     fault: Fault,
 }
 
 impl Health {
     pub(crate) fn sent(&mut self, now: Instant) {
         self.silent_since.get_or_insert(now);
+        self.unanswered_since.get_or_insert(now);
     }
 
     pub(crate) fn failed(&mut self, fault: Fault) {
         self.fault = fault;
+        self.unanswered_since = None;
     }
 
     /// Records a valid reply. Returns true if the server was down.
@@ -112,8 +116,14 @@ impl Health {
             address,
             last_reply_age: self.last_reply.map(|at| now - at),
             is_awaited: self.silent_since.is_some(),
-            down: (silence >= DOWN_AFTER).then(|| (silence, self.fault.clone())),
+            down: (silence >= DOWN_AFTER).then(|| (silence, self.current_fault(now))),
         }
+    }
+
+    /// Returns the last fault, unless the server has since stopped answering altogether.
+    fn current_fault(&self, now: Instant) -> Fault {
+        let is_outdated = self.unanswered_since.is_some_and(|since| now - since >= DOWN_AFTER);
+        if is_outdated { Fault::NoReply } else { self.fault.clone() }
     }
 
     fn silence(&self, now: Instant) -> Duration {
@@ -153,5 +163,24 @@ mod tests {
         assert_eq!(health.report(address, at(106)).down, Some((DOWN_AFTER, Fault::Unsigned)));
         assert!(health.replied(at(107)));
         assert!(!health.is_suspect(at(200)));
+    }
+
+    #[test]
+    fn a_fault_is_reported_only_while_the_server_repeats_it() {
+        for fault in [Fault::Unsigned, Fault::WrongSecret, Fault::Network("refused".into())] {
+            let (address, start) = (SocketAddr::from(([192, 0, 2, 1], 1812)), Instant::now());
+            let cause = |health: &Health, periods: u32| {
+                health.report(address, start + DOWN_AFTER * periods).down.map(|(_, cause)| cause)
+            };
+            let mut health = Health::default();
+            health.sent(start);
+            health.failed(fault.clone());
+            assert_eq!(cause(&health, 2), Some(fault.clone()));
+            health.sent(start + DOWN_AFTER * 2);
+            assert_eq!(cause(&health, 2), Some(fault.clone()));
+            assert_eq!(cause(&health, 3), Some(Fault::NoReply));
+            health.failed(fault.clone());
+            assert_eq!(cause(&health, 3), Some(fault));
+        }
     }
 }
