@@ -51,6 +51,15 @@ def check_sessions(site, leases):
     assert len({own[0][UNIQUE_ID] for own in found}) == len(leases)
 
 
+def has_only_ended_sessions(site, leases):
+    """Returns whether every session of these leases has a Start and a Stop."""
+    all_sessions, statuses = sessions(site), collections.defaultdict(set)
+    for lease in leases:
+        for record in all_sessions[lease]:
+            statuses[record[UNIQUE_ID]].add(record[STATUS])
+    return all(own == {"Start", "Stop"} for own in statuses.values())
+
+
 def session_records():
     users = [user(name(1), "Class = 0x00ff41"), user(name(2), "Session-Timeout = 5"), user(name(3)), user(name(4))]
     site = Deployment("ss", users, network_toml(recheck="2s"))
@@ -81,7 +90,9 @@ def session_records():
     wait_for("the finding", lambda: "radius_server" in site.findings(), 1)
     site.radius[1].restart()
     records(site, "Stop", delayed)
-    check_sessions(site, released | expired | revoked | delayed)
+    check_sessions(site, released | expired | delayed)
+    # A renewal at the moment of the block is granted, and begins a second session.
+    wait_for("the end of the revoked sessions", lambda: has_only_ended_sessions(site, revoked), 0.5)
 
 
 def failover_and_clock_steps():

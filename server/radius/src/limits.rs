@@ -40,6 +40,8 @@ pub const UNUSUAL_REJECTS_MIN: usize = 5;
 pub const SAMPLE_INTERVAL_MIN: Duration = Duration::from_secs(1);
 /// The time between the samples of a server that rejects an unusual share of subscribers.
 pub const UNUSUAL_SAMPLE_INTERVAL: Duration = Duration::from_secs(15);
+/// The leases of a blocked subscriber are revoked again after this time, or up to twice as long.
+pub const SECOND_REVOCATION_AFTER: Duration = Duration::from_secs(3);
 
 /// The maximum number of addresses, prefixes, pools or Class attributes that are used from one reply.
 pub const VALUES_PER_ATTRIBUTE_MAX: usize = 8;

@@ -3,10 +3,12 @@
 use super::{mac, network, put, shows};
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
+use std::time::Duration;
 use tests::client::Client;
 use tests::cluster::Cluster;
 use tests::radius::RadiusServer;
 use tests::radius::attribute::{FRAMED_IP_ADDRESS, FRAMED_POOL};
+use tests::wait;
 
 #[test]
 fn they_are_listed_but_never_exported_changed_or_pruned() -> Result<()> {
@@ -56,4 +58,36 @@ fn they_are_listed_but_never_exported_changed_or_pruned() -> Result<()> {
     member.succeed(&["host", "add", "mine", "--mac", &mac(1), "--address", "10.16.9.10"])?;
     ensure!(address()? == "10.16.9.10");
     Ok(())
+}
+
+#[test]
+fn a_renewal_that_crosses_the_block_is_revoked_too() -> Result<()> {
+    let radius = RadiusServer::start()?;
+    radius.accept(&mac(1), &[]);
+    let cluster = Cluster::start6(2, true, &network(&[&radius], "recheck = '1s'"))?;
+    let client = Client::new(1);
+    let renewal = client.request_extension(client.obtain(&cluster.relay(1, 0)?)?.yiaddr);
+    cluster.wait_level()?;
+    let prompt = cluster.leader()?.min(1);
+    let (lagging, mut relay) = (&cluster.members[1 - prompt], cluster.relay(1, prompt)?);
+    let has_no_lease = || {
+        let listed = cluster.members[prompt].succeed(&["lease", "list", "--state", "active"])?;
+        ensure!(!listed.contains(&mac(1)), "{listed}");
+        Ok(())
+    };
+    ensure!(has_no_lease().is_err());
+
+    // The paused server decides its copy of the renewal before it learns of the block.
+    radius.reject(&mac(1));
+    wait::hold(Duration::from_secs(1));
+    lagging.pause()?;
+    relay.toward(cluster.servers()[1 - prompt]).send(&renewal)?;
+    wait::success(|| {
+        relay.toward(cluster.servers()[prompt]).send(&renewal)?;
+        has_no_lease()
+    })?;
+    lagging.resume()?;
+    wait::hold(Duration::from_secs(1));
+    cluster.wait_level()?;
+    wait::success(has_no_lease)
 }

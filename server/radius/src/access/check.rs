@@ -4,7 +4,7 @@ use super::answer::{self, Accept};
 use super::plan::{self, Refused};
 use super::reject_guard::Tally;
 use super::{Access, Session};
-use crate::limits::{SAMPLE_LEN, TEST_DURATION_MAX, UNUSUAL_REJECTS_MIN};
+use crate::limits::{SAMPLE_LEN, SECOND_REVOCATION_AFTER, TEST_DURATION_MAX, UNUSUAL_REJECTS_MIN};
 use crate::metrics::AccessResult;
 use crate::packet::Request;
 use futures_util::future::join_all;
@@ -21,6 +21,8 @@ use tokio::sync::OwnedSemaphorePermit;
 const COMMIT_ATTEMPTS_MAX: usize = 5;
 /// The number of hosts that are read to find a sample that is not blocked.
 const SAMPLE_SCAN_LEN_MAX: usize = 4096;
+/// The number of subscribers whose leases are revoked in one proposal.
+const REVOCATIONS_PER_PROPOSAL: usize = 64;
 
 /// An Access-Accept with addresses that other subscribers have.
 struct Contested {
@@ -187,14 +189,35 @@ impl<S: StateMachineStore> Access<S> {
         if !matches!(outcome, Some(Outcome::Done { .. })) {
             return false;
         }
-        let leases = {
+        self.recently_blocked.lock().push(subscriber.clone());
+        self.revoke_leases(std::slice::from_ref(subscriber)).await;
+        true
+    }
+
+    /// Revokes the leases of blocked subscribers a second time. A lease that a server had decided
+    /// before it applied the block can be committed after the first revocation.
+    pub(super) async fn repeat_revocations(&self) {
+        loop {
+            let blocked = std::mem::take(&mut *self.recently_blocked.lock());
+            tokio::time::sleep(SECOND_REVOCATION_AFTER).await;
+            for subscribers in blocked.chunks(REVOCATIONS_PER_PROPOSAL) {
+                self.revoke_leases(subscribers).await;
+            }
+        }
+    }
+
+    /// Revokes the active leases of those subscribers whose hosts are blocked. If this fails, the
+    /// leases are refused at their next renewal.
+    async fn revoke_leases(&self, subscribers: &[Subscriber]) {
+        let commands = {
             let view = self.member.view();
             let index = self.network_index(&view.globals().settings);
-            plan::blocked_leases(subscriber, &*view, &index)
+            let leases = subscribers
+                .iter()
+                .flat_map(|subscriber| plan::blocked_leases(subscriber, &*view, &index));
+            leases.map(|address| Command::Reset { address }).collect()
         };
-        // If this fails, the leases are refused at their next renewal.
-        self.propose(leases.into_iter().map(|address| Command::Reset { address }).collect()).await;
-        true
+        self.propose(commands).await;
     }
 
     async fn change_hosts(&self, hosts: Vec<HostChange>, message: &str) -> Option<Outcome> {

@@ -22,7 +22,7 @@ use replication_ledger::Settings;
 use replication_raft::{MemberHandle, StateMachineStore, TokioRuntime};
 use server_net::{Authorizer, OfferTable, Resume};
 use server_rules::NetworkIndex;
-use server_rules::radius::{Availability, Query};
+use server_rules::radius::{Availability, Query, Subscriber};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -45,6 +45,8 @@ pub struct Access<S: StateMachineStore> {
     message_added: Notify,
     /// One permit for each request or commit that may be in flight.
     slots: Arc<Semaphore>,
+    /// The subscribers whose leases have been revoked only once.
+    recently_blocked: Mutex<Vec<Subscriber>>,
 }
 
 /// All that is valid only until `[radius]` changes.
@@ -113,6 +115,7 @@ impl<S: StateMachineStore> Access<S> {
             query_added: Notify::new(),
             message_added: Notify::new(),
             slots: Arc::new(Semaphore::new(ACCESS_IN_FLIGHT_MAX)),
+            recently_blocked: Mutex::default(),
         }
     }
 
@@ -121,6 +124,7 @@ impl<S: StateMachineStore> Access<S> {
         tokio::join!(
             self.start_queries(),
             self.end_waits(),
+            self.repeat_revocations(),
             self.publish_availability(),
             self.test_servers()
         );
