@@ -14,16 +14,20 @@
 //! all marks. It has the windows, and every address whose proposal is not decided.
 //!
 //! With thousands of small pools, some window is used up by nearly every proposal. So a write also
-//! adds the next window of each pool that was used since the last write.
+//! adds the next window of each pool that was used since the last write. After a start, each pool's
+//! first client would need a write too, so such a write also adds windows in unused pools.
 
 mod windows;
 
 use replication_ledger::{Command, KeyRange, Layout, LeaseKey, LedgerView, MemberId};
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use windows::{Opening, Windows};
 
 /// The maximum number of pools with windows. It limits the size of a write.
 const POOLS_MAX: usize = 16_384;
+/// With fewer pools in use, an unused pool gets no window.
+const POOLS_BEFORE_DOUBLING: usize = 16;
 /// The average number of pools that one write compares with the configuration.
 const POOLS_CHECKED_PER_WRITE: usize = 256;
 
@@ -80,6 +84,7 @@ impl Marks {
         }
         self.number += 1;
         let (mut must_write, mut opened, mut used) = (false, BTreeSet::new(), Vec::new());
+        let known_pools = self.pools.len();
         for address in &free {
             let Some(pool) = Layout::of(view).pool_of(*address) else {
                 must_write = true;
@@ -95,6 +100,9 @@ impl Marks {
             }
             used.push((pool, *address));
         }
+        if self.pools.len() > known_pools && known_pools >= POOLS_BEFORE_DOUBLING {
+            self.double_pools(view);
+        }
         if must_write {
             self.prepare_write(&opened, view);
         }
@@ -102,6 +110,22 @@ impl Marks {
         let proposal = Undecided(self.number);
         self.undecided.insert(proposal, free);
         Some(Marking { proposal, write: must_write.then(|| self.all()) })
+    }
+
+    /// Adds a first window to as many unused pools as have windows already.
+    fn double_pools(&mut self, view: &impl LedgerView) {
+        let count_max = POOLS_MAX.min(2 * self.pools.len());
+        for pool in Layout::of(view).pools() {
+            if self.pools.len() >= count_max {
+                break;
+            }
+            if let Entry::Vacant(entry) = self.pools.entry(pool) {
+                let opening = Opening { me: self.me, pool, view, write: self.number };
+                if let Some(windows) = Windows::at_first_free(&opening) {
+                    entry.insert(windows);
+                }
+            }
+        }
     }
 
     /// Adds the windows that will be needed soon.

@@ -57,6 +57,17 @@ impl<V: LedgerView> Opening<'_, V> {
 }
 
 impl Windows {
+    /// Returns a window where the allocator begins in an unused pool. A pool with few free
+    /// addresses gets none.
+    pub(super) fn at_first_free(opening: &Opening<'_, impl LedgerView>) -> Option<Windows> {
+        let first = opening.view.next_free(opening.me, opening.pool)?;
+        (opening.marked_max() >= 2).then(|| {
+            let mut windows = Windows::default();
+            windows.open(first, opening);
+            windows
+        })
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

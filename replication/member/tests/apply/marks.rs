@@ -87,7 +87,7 @@ fn marks_from_before_a_crash_stay_until_the_member_has_returned() {
 
 const POOLS: usize = 500;
 
-fn configure_pools(cluster: &mut Cluster, count: usize) -> Vec<KeyRange> {
+pub(super) fn configure_pools(cluster: &mut Cluster, count: usize) -> Vec<KeyRange> {
     let pools = (0..count).map(|number| {
         let [high, low] = (number as u16).to_be_bytes();
         AddressRange { first: [10, high, low, 1].into(), last: [10, high, low, 250].into() }
@@ -117,9 +117,13 @@ fn server_with_many_pools() -> (Server, Vec<KeyRange>) {
 #[test]
 fn the_windows_of_a_removed_pool_are_dropped_within_two_writes_for_500_pools() {
     let (mut server, pools) = server_with_many_pools();
-    // The first client of each pool needs a write.
+    // An address far from the beginning of a pool is in no window, so it needs a write.
     let first_client = |server: &mut Server, pool: &KeyRange| {
-        let address = server.cluster.table.next_free(A, *pool).expect("A has addresses there");
+        let table = &server.cluster.table;
+        let descending = (pool.first.to_bits()..=pool.last.to_bits()).rev();
+        let mut free =
+            descending.filter_map(|ip| table.next_free(A, KeyRange::one(pool.at(ip.into()))));
+        let address = free.next().expect("A has addresses there");
         let (proposal, _) = server.propose(address);
         server.marks.decided(proposal);
         address
@@ -148,8 +152,8 @@ fn one_write_serves_many_pools() {
         assert!(is_bound(server.cluster.apply_unchecked(A, Session(1), command)));
         server.marks.decided(proposal);
     };
-    // The first client of each pool needs a write.
     (0..6 * POOLS).for_each(|client| serve(&mut server, client));
+    assert!(server.writes <= 60, "{} writes for the first 3,000 clients", server.writes);
     server.writes = 0;
     (6 * POOLS..12 * POOLS).for_each(|client| serve(&mut server, client));
     assert!(server.writes <= 30, "{} writes for 3,000 clients", server.writes);
