@@ -151,6 +151,45 @@ pub fn plan_disowns(
     me: MemberId,
     held_in: impl Fn(KeyRange) -> Vec<LeaseKey>,
 ) -> Vec<Command> {
+    plan_disowns_in(view, me, Layout::of(view).pools(), held_in)
+}
+
+/// Spreads the work of [`plan_disowns`] over several calls if there are many pools.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct PoolRotation {
+    /// The position of the next pool to check.
+    next: usize,
+}
+
+impl PoolRotation {
+    /// Returns the plan for the next [`limits::POOLS_PER_PLAN`] pools, and for those in which
+    /// another server has no address for a client. `starved` has an address of each of these.
+    pub fn plan_disowns(
+        &mut self,
+        view: &impl LedgerView,
+        me: MemberId,
+        starved: impl Iterator<Item = LeaseKey>,
+        held_in: impl Fn(KeyRange) -> Vec<LeaseKey>,
+    ) -> Vec<Command> {
+        let layout = Layout::of(view);
+        let mut rest = layout.pools().skip(self.next);
+        let mut pools = Vec::from_iter(rest.by_ref().take(limits::POOLS_PER_PLAN));
+        self.next = if rest.next().is_some() { self.next + pools.len() } else { 0 };
+        for pool in starved.filter_map(|address| layout.pool_of(address)) {
+            if !pools.contains(&pool) {
+                pools.push(pool);
+            }
+        }
+        plan_disowns_in(view, me, pools.into_iter(), held_in)
+    }
+}
+
+fn plan_disowns_in(
+    view: &impl LedgerView,
+    me: MemberId,
+    pools: impl Iterator<Item = KeyRange>,
+    held_in: impl Fn(KeyRange) -> Vec<LeaseKey>,
+) -> Vec<Command> {
     let globals = view.globals();
     if globals.draining.contains(&me) {
         return plan_drain(globals, me, held_in);
@@ -160,7 +199,7 @@ pub fn plan_disowns(
         return Vec::new();
     }
     let mut commands = Vec::new();
-    for pool in Layout::of(view).pools() {
+    for pool in pools {
         if commands.len() >= limits::MOVES_MAX {
             break;
         }

@@ -65,8 +65,8 @@ pub use authority::{
 };
 pub use authority_terms::AuthorityTerms;
 pub use balance::{
-    DrainLeft, drain_left, plan_buckets, plan_disowns, plan_expiry, plan_frees, plan_grants,
-    plan_last_addresses, plan_stop_transfers,
+    DrainLeft, PoolRotation, drain_left, plan_buckets, plan_disowns, plan_expiry, plan_frees,
+    plan_grants, plan_last_addresses, plan_stop_transfers,
 };
 pub use distance::{RoundTrips, transfer_millis};
 pub use drain::DrainProgress;

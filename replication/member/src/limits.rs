@@ -97,6 +97,8 @@ pub const SETTLE_IDLE_INTERVAL_MILLIS: i64 = 1_000;
 pub const HOUSEKEEPING_INTERVAL_MILLIS: i64 = 250;
 /// Ranges that one plan moves to other servers, before it is sent. More follow with the next plan.
 pub const MOVES_MAX: usize = 1_000;
+/// Pools in which one plan compares the servers' free addresses. The next plan continues after them.
+pub const POOLS_PER_PLAN: usize = 512;
 /// After a change of the delegated length, a server with fewer free prefixes in a pool gets the gaps
 /// between the old leases.
 pub const FREE_PREFIXES_MIN: u64 = 16_384;

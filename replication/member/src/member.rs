@@ -16,6 +16,7 @@
 
 use crate::alarms::Alarms;
 use crate::authority::{Authority, BootTime, SendTime, StoredAuthority};
+use crate::balance::PoolRotation;
 use crate::drain::{DrainProgress, Drains};
 use crate::event::{Action, Event, LogEvent, Observation, ReplacedReason, Ticket};
 use crate::facts::Facts;
@@ -140,6 +141,7 @@ pub struct Member {
     duty: Option<Ticket>,
     settle_at: BootTime,
     housekeeping_at: BootTime,
+    pool_rotation: PoolRotation,
     drains_at: BootTime,
     /// A request to Raft is pending, and when the next one may be sent.
     is_request_pending: bool,
@@ -206,6 +208,7 @@ impl Member {
             duty: None,
             settle_at: boot,
             housekeeping_at: boot,
+            pool_rotation: PoolRotation::default(),
             drains_at: boot,
             is_request_pending: false,
             request_at: boot,

@@ -100,13 +100,22 @@ impl Member {
                 false => self.phase == Phase::Serving && behind >= limits::LOG_TIME_OTHERS_MILLIS,
             };
             if self.mode(facts, globals) == Mode::Quorum && self.role == Role::Server {
-                commands.extend(plan_disowns(ledger, self.me, facts.offered));
+                commands.extend(self.plan_disowns(facts, ledger));
                 commands.extend(self.plan_last_addresses(facts, ledger));
             }
         }
         if writes_time || !commands.is_empty() {
             self.duty = Some(self.propose(commands, actions));
         }
+    }
+
+    fn plan_disowns(&mut self, facts: &Facts<'_>, ledger: &impl LedgerView) -> Vec<Command> {
+        // A server that is stopping has no time for a rotation.
+        if self.needs.is_leaving {
+            return plan_disowns(ledger, self.me, facts.offered);
+        }
+        let starved = self.peers.starved(facts.boot).map(|(_, pool)| pool);
+        self.pool_rotation.plan_disowns(ledger, self.me, starved, facts.offered)
     }
 
     fn plan_last_addresses(&self, facts: &Facts<'_>, ledger: &impl LedgerView) -> Vec<Command> {

@@ -21,6 +21,7 @@ mod ipv6;
 mod isolation;
 mod marks;
 mod needs;
+mod pool_rotation;
 mod recovery;
 mod repeat;
 mod stored_log;
