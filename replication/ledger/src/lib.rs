@@ -139,6 +139,7 @@ pub use testing::invariants;
 pub use testing::reference_table::{ReferencePast, ReferenceTable};
 pub use types::client6::{IaType, Identity6};
 pub use types::identity::{ClientKey, HardwareAddress, MemberId, Session};
+pub use types::key_as_hash::KeyAsHash;
 pub use types::log_time::{LogTime, Timestamp};
 pub use types::octets::Octets;
 pub use types::past_time::PastTime;

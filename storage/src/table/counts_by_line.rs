@@ -6,8 +6,7 @@
 //! already and are not hashed again. Lines without addresses have no entry, and those with one
 //! active address, which are most, have no counts. `relay_indexes` says which lines are counted.
 
-use super::random_key::KeyAsHash;
-use replication_ledger::LineCounts;
+use replication_ledger::{KeyAsHash, LineCounts};
 use std::collections::{HashMap, HashSet};
 use std::hash::BuildHasherDefault;
 

@@ -2,6 +2,7 @@
 
 pub(crate) mod client6;
 pub(crate) mod identity;
+pub(crate) mod key_as_hash;
 pub(crate) mod log_time;
 pub(crate) mod octets;
 pub(crate) mod past_time;

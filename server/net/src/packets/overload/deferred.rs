@@ -17,7 +17,9 @@ use crate::limits::{
     BATCH_LEN_MAX, DEFERRED_QUEUE_LEN_MAX, DEFERRED_QUEUES, DEFERRED_QUEUES_PER_SOURCE,
     MESSAGE_AGE_MAX,
 };
+use replication_ledger::KeyAsHash;
 use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::hash::BuildHasherDefault;
 use std::time::{Duration, Instant};
 
 /// The memory of a search in both maps, with their unused capacity and the allocator's rounding.
@@ -109,7 +111,7 @@ pub(super) struct Deferred<T> {
     /// Empty until the first search.
     queues: Vec<FairQueue<T>>,
     /// The queue and the rank of each client's search.
-    places: HashMap<u64, (usize, Rank)>,
+    places: HashMap<u64, (usize, Rank), BuildHasherDefault<KeyAsHash>>,
     /// The queues in the order of their turns. Some may have become empty.
     turns: VecDeque<usize>,
     octets: usize,
