@@ -57,7 +57,7 @@ pub(crate) enum Part {
     Journal,
     /// Every sync takes 2 ms longer
     SlowDisk,
-    /// Twice as many new clients as the servers can serve
+    /// Three times as many new clients as the servers can serve
     Overload,
     /// A network.toml with thousands of subnets
     LargeConfig,
