@@ -14,7 +14,7 @@
 #   netbox      the databases of NetBox
 #   radius      FreeRADIUS
 #   kerberos, samba  BIND, MIT Kerberos and Samba, for the tests of GSS-TSIG
-#   profiles    llvm-profdata, for ops/deploy/build.sh
+#   profiles    llvm-profdata and llvm-cov, for ops/deploy/build.sh and tests/coverage/run.sh
 #   rpm         the packaging tools and the image's Kerberos library, for ops/deploy/package.sh
 #   python, node, shellcheck  for tests/lint/run.sh
 # No package is removed, and one is upgraded only if a new package requires that. Without root or

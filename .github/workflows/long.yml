@@ -18,6 +18,7 @@ jobs:
           - depth
           - properties
           - mutations
+          - coverage
           - fuzz
           - endurance
           - kerberos

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::PathBuf;
 use std::process::Command;
-use tests::member::binary;
+use tests::member::{binary, clear_environment};
 use tests::pages::{pages, root};
 
 const PROGRAMS: [&str; 2] = ["leasehold", "leasehold-relay"];
@@ -84,7 +84,7 @@ fn help(program: &str, words: &[String]) -> Result<Help> {
     let path = path(program)?;
     let mut command = Command::new(&path);
     // The summary would show values of the environment.
-    let output = command.args(words).arg("-h").env_clear().output();
+    let output = clear_environment(command.args(words).arg("-h")).output();
     let output = output.with_context(|| format!("{} does not start", path.display()))?;
     let errors = String::from_utf8_lossy(&output.stderr);
     ensure!(output.status.success(), "{}", errors.lines().next().unwrap_or_default());

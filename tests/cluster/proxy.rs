@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Result, ensure};
 use tests::cluster::Cluster;
-use tests::member::binary;
+use tests::member::{binary, clear_environment};
 use tests::wait;
 
 const VARIABLES: [&str; 6] =
@@ -19,7 +19,7 @@ fn commands_call_their_member_directly_whatever_proxy_is_named() -> Result<()> {
     proxy.set_nonblocking(true)?;
     for variable in VARIABLES {
         let mut command = Command::new(binary()?);
-        command.args(["lease", "list"]).env_clear().stdout(Stdio::null());
+        clear_environment(command.args(["lease", "list"])).stdout(Stdio::null());
         command.env("LEASEHOLD_DATA", cluster.members[0].data_dir());
         let mut child = command.env(variable, format!("http://{}", proxy.local_addr()?)).spawn()?;
         let mut was_called = false;

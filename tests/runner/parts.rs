@@ -345,6 +345,14 @@ pub(crate) const PARTS: &[Part] = &[
         ..LONG
     },
     Part {
+        name: "coverage",
+        about: "a report of the lines that make test executes",
+        steps: &[Script("coverage", "tests/coverage/run.sh")],
+        packages: &["profiles"],
+        profile: "dev",
+        ..LONG
+    },
+    Part {
         name: "fuzz",
         about: "every parser of untrusted input (FUZZ_SECONDS, FUZZ_TARGETS)",
         steps: &[Script("fuzz", "tests/fuzz/run.sh ${FUZZ_SECONDS:-60} ${FUZZ_TARGETS:-}")],

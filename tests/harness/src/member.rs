@@ -60,6 +60,12 @@ pub struct MemberProcess {
     child: Option<Child>,
 }
 
+/// Removes all environment variables of a command, except the one for the coverage report.
+pub fn clear_environment(command: &mut Command) -> &mut Command {
+    const KEPT: &str = "LLVM_PROFILE_FILE";
+    command.env_clear().envs(std::env::var_os(KEPT).map(|value| (KEPT, value)))
+}
+
 /// Returns the path of the program `leasehold`: that in `LEASEHOLD_BIN`, or the one beside the
 /// running test in the target folder.
 ///
