@@ -369,11 +369,6 @@ impl Isolated {
         self.is_limited = limit != PromiseLimit::Open;
     }
 
-    /// The session of the records that are made in this isolation.
-    pub fn session(&self) -> Session {
-        self.session
-    }
-
     fn binding_in<'a>(
         &self,
         applied: &'a impl LedgerView,

@@ -162,11 +162,6 @@ impl LeaseClock {
         self.off_at_contact
     }
 
-    /// The lease clock minus the boot clock, in milliseconds.
-    pub fn lease_offset(&self) -> i64 {
-        self.lease_offset
-    }
-
     /// The time by which leases are counted. It is never before `applied`, the time of the newest
     /// applied entry.
     pub fn lease(&self, now: BootTime, applied: LogTime) -> Timestamp {

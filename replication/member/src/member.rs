@@ -264,11 +264,6 @@ impl Member {
         actions
     }
 
-    /// When the next [`Event::Tick`] is due.
-    pub fn next_deadline(&self, now: BootTime) -> BootTime {
-        now.plus_millis(limits::TURN_INTERVAL_MILLIS)
-    }
-
     // Clocks and peers.
 
     // [AV-T1] The lease clock follows the log. On a leader it runs with the boot clock. [AV-T3] A

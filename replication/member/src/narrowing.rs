@@ -7,7 +7,7 @@
 
 use replication_ledger::{
     Claim, Claim6, ClientKey, Command, Globals, JournalKind, KeyRange, LeaseKey, LedgerView,
-    MemberId, Prefix6, Reserved, Settings, Spaces, VpnNumber, reconfigured_keys,
+    Prefix6, Reserved, Settings, Spaces, VpnNumber, reconfigured_keys,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,8 +22,6 @@ pub struct Narrowing {
     hosts: BTreeSet<Box<str>>,
     /// IPv6 addresses and prefixes that these hosts may have got.
     leases_of_hosts: Vec<(VpnNumber, Prefix6)>,
-    /// Members whose loss or removal is among the commands.
-    lost: BTreeSet<MemberId>,
     nothing: bool,
 }
 
@@ -86,13 +84,12 @@ impl Narrowing {
                     self.leases_of_hosts.extend(host.leases6().map(|lease| (host.vpn, lease)));
                 }
             }
-            Command::ContactLost { member } | Command::Remove { member } => {
-                self.lost.insert(*member);
-            }
             // While one of these is unconfirmed, the state of every address is uncertain.
             Command::AssertPartnerDown(_) | Command::AssertLostEntries => self.nothing = true,
             // An unconfirmed return restores nothing. The other commands do not concern addresses.
             Command::ContactRestored { .. }
+            | Command::ContactLost { .. }
+            | Command::Remove { .. }
             | Command::Enroll { .. }
             | Command::Settle { .. }
             | Command::Resume { .. }
@@ -226,10 +223,5 @@ impl Narrowing {
         applied: &'a Globals,
     ) -> impl Iterator<Item = KeyRange> + 'a {
         self.settings.iter().flat_map(|settings| reconfigured_keys(applied, settings))
-    }
-
-    /// True if there is an unconfirmed loss or removal of this member.
-    pub fn holds_lost(&self, member: MemberId) -> bool {
-        self.lost.contains(&member)
     }
 }
