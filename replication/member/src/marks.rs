@@ -39,6 +39,8 @@ pub struct Marks {
     barred: Vec<KeyRange>,
     /// The windows of each pool. Each is in every write from its first one until it is dropped.
     pools: BTreeMap<KeyRange, Windows>,
+    /// The number of pools with windows at which unused pools get windows again.
+    next_doubling: usize,
     /// The number of writes since `pools` was compared with the configuration.
     unchecked_writes: usize,
     /// The newest proposed address of each pool that was used since the last write.
@@ -70,9 +72,18 @@ pub struct Marking {
 impl Marks {
     /// Creates the marks from those that the disk holds.
     pub fn load(me: MemberId, barred: Vec<KeyRange>) -> Marks {
-        let (pools, unchecked_writes, used, undecided) = Default::default();
-        let (number, durable, returned) = (0, 0, 0);
-        Marks { me, barred, pools, unchecked_writes, used, undecided, number, durable, returned }
+        Marks {
+            me,
+            barred,
+            pools: BTreeMap::new(),
+            next_doubling: POOLS_BEFORE_DOUBLING,
+            unchecked_writes: 0,
+            used: BTreeMap::new(),
+            undecided: BTreeMap::new(),
+            number: 0,
+            durable: 0,
+            returned: 0,
+        }
     }
 
     /// Marks the free addresses that these commands promise. Returns `None` if there are none.
@@ -100,7 +111,7 @@ impl Marks {
             }
             used.push((pool, *address));
         }
-        if self.pools.len() > known_pools && known_pools >= POOLS_BEFORE_DOUBLING {
+        if self.pools.len() > known_pools && known_pools >= self.next_doubling {
             self.double_pools(view);
         }
         if must_write {
@@ -114,7 +125,9 @@ impl Marks {
 
     /// Adds a first window to as many unused pools as have windows already.
     fn double_pools(&mut self, view: &impl LedgerView) {
-        let count_max = POOLS_MAX.min(2 * self.pools.len());
+        // The search reads all pools, so it is not repeated if it finds too few.
+        self.next_doubling = 2 * self.pools.len();
+        let count_max = POOLS_MAX.min(self.next_doubling);
         for pool in Layout::of(view).pools() {
             if self.pools.len() >= count_max {
                 break;

@@ -163,3 +163,25 @@ fn one_write_serves_many_pools() {
         assert!(marked.map(free_in).sum::<u64>() <= free_in(*pool) / 8 + 1, "{pool:?}");
     }
 }
+
+// proves [AV-Q8]
+#[test]
+fn unused_pools_do_not_keep_displacing_the_windows_of_used_ones() {
+    const POOLS_MAX: usize = 16_384;
+    let mut cluster = Cluster::new();
+    let pools = configure_pools(&mut cluster, POOLS_MAX + 50);
+    let marks = Marks::load(A, Vec::new());
+    let mut server = Server { cluster, marks, on_disk: Vec::new(), writes: 0 };
+    let mut writes_for_the_last_pools = || {
+        server.writes = 0;
+        for pool in &pools[POOLS_MAX..] {
+            let address = server.cluster.table.next_free(A, *pool).expect("A has addresses there");
+            let (proposal, _) = server.propose(address);
+            server.marks.decided(proposal);
+        }
+        assert!(server.on_disk.len() <= POOLS_MAX + 1);
+        server.writes
+    };
+    let writes = [(); 3].map(|()| writes_for_the_last_pools());
+    assert_eq!(writes[2], 0, "{writes:?}");
+}
