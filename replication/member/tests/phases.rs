@@ -563,3 +563,35 @@ fn the_lease_clock_counts_from_the_arrival_of_an_entry_that_is_committed_late() 
         member.standing(&facts, table.globals()).promise_time(facts.boot, facts.wall, written);
     assert_eq!(time.lease.millis_since(written.at), now);
 }
+
+#[test]
+fn a_member_stops_serving_only_if_two_others_agree_on_another_state() {
+    // Each other member reports the own checksum plus its offset.
+    let check = |offsets: &[u64], expected: Mode| {
+        let mut voter = OnlyVoter::new();
+        voter.serve();
+        while voter.globals().published_checksum.index == 0 {
+            voter.handle(Event::Tick);
+        }
+        let own = voter.globals().published_checksum;
+        let (mut actions, mut differing) = (Vec::new(), Vec::new());
+        for (member, offset) in (2..).zip(offsets) {
+            voter.raft.members.insert(MemberId(member));
+            let checksum = Checksum { value: own.value.wrapping_add(*offset), ..own };
+            for _ in 0..2 {
+                let report = Report { checksum, ..report(member, &[1]) };
+                actions.extend(voter.handle(Event::Report(report)));
+            }
+            let logged = Action::Log(LogEvent::StateDiffers(MemberId(member), own.index));
+            differing.extend((*offset != 0).then_some(logged));
+        }
+        actions.retain(|action| matches!(action, Action::Log(LogEvent::StateDiffers(..))));
+        assert_eq!(actions, differing, "{offsets:?}");
+        assert_eq!(voter.mode(), expected, "{offsets:?}");
+    };
+    check(&[0, 0], Mode::Quorum);
+    check(&[1], Mode::Quorum);
+    check(&[1, 2], Mode::Quorum);
+    check(&[0, 1, 1], Mode::Quorum);
+    check(&[1, 1], Mode::Silent(SilentReason::StateDiffers));
+}

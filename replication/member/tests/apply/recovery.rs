@@ -85,3 +85,65 @@ fn a_second_partner_down_does_not_end_the_wait_of_a_lossy_one() {
     assert!(!waits_for_unseen(cluster.table.globals()));
     assert!(cluster.table.globals().assertion.is_some_and(|asserted| asserted.lacks_entries));
 }
+
+const LOSSY: Option<LossyRecovery> =
+    Some(LossyRecovery { lease_seconds_max: 86_400, authority_over: false });
+
+/// The lost members may have committed a renewal in place of these entries.
+#[test]
+fn an_address_that_only_unconfirmed_entries_free_is_held() {
+    let [committed, mut all] = [(); 2].map(|()| {
+        let mut cluster = Cluster::new();
+        assert!(is_bound(cluster.bind(A, "10.0.0.1", 1)));
+        cluster
+    });
+    let address = ip("10.0.0.1");
+    all.done(A, Command::Release { address, client: client(1), base_index: all.index });
+    all.settle(&[A, B]);
+    all.housekeeping();
+    assert!(all.table.is_free(address));
+    let assertion = plan_assertion(&committed.table, &all.table, A, &[], &[], LOSSY);
+    assert_eq!(assertion.expect("A is a server").set_aside, [KeyRange::one(address)]);
+}
+
+/// The lost members may have committed the command, and given the address to another client.
+#[test]
+fn a_lease_ends_if_the_outcome_of_its_end_is_unknown() {
+    let mut cluster = Cluster::new();
+    assert!(is_bound(cluster.bind(A, "10.0.0.1", 1)));
+    let (address, base_index) = (ip("10.0.0.1"), cluster.index);
+    let cltt = cluster.table.binding(address).expect("it is leased").cltt;
+    for unknown in [
+        Command::Release { address, client: client(1), base_index },
+        Command::ReleaseMoved { address, client: client(1), base_index },
+        Command::Decline { address, client: client(1), base_index, quarantine_seconds: 60 },
+        Command::Reset { address },
+        Command::Revoke { address, base_index },
+        Command::DeleteLease { address, client: client(1), cltt },
+        Command::Vacate { address, client: client(1), cltt },
+    ] {
+        let (table, unknown) = (&cluster.table, [unknown]);
+        let assertion = plan_assertion(table, table, A, &unknown, &[], LOSSY);
+        assert_eq!(assertion.expect("A is a server").ended, [address], "{unknown:?}");
+    }
+}
+
+#[test]
+fn a_witness_cannot_be_the_survivor() {
+    let mut cluster = Cluster::new();
+    let plan = |survivor| plan_assertion(&cluster.table, &cluster.table, survivor, &[], &[], None);
+    assert_eq!(plan(W).err(), Some(Refusal::NotServer));
+    let assertion = Box::new(PartnerDown { survivor: W, ..plan(A).expect("A is a server") });
+    let outcome = cluster.command(A, Command::AssertPartnerDown(assertion));
+    assert_eq!(outcome, refused(Refusal::NotServer));
+}
+
+// proves [AV-Q11]
+#[test]
+fn no_import_begins_while_unseen_leases_may_be_active() {
+    let mut cluster = Cluster::new();
+    let assertion = plan_assertion(&cluster.table, &cluster.table, A, &[], &[], LOSSY);
+    cluster.done(A, Command::AssertPartnerDown(Box::new(assertion.expect("A is a server"))));
+    let announce = Command::AnnounceImport(vec![KeyRange::one(ip("10.0.0.2"))]);
+    assert_eq!(cluster.command(A, announce), refused(Refusal::UnseenPromises));
+}

@@ -170,3 +170,54 @@ fn a_resumption_ends_the_wait_after_a_lossy_recovery_but_not_after_a_later_one()
     assert_eq!(cluster.command(A, resume), refused(Refusal::EpochChanged), "a late copy");
     assert_eq!(cluster.table.globals().resumed_now(), None);
 }
+
+fn adoption(address: &str, client: u8) -> Command {
+    let Command::Bind(bind) = bind(address, client) else { unreachable!() };
+    Command::Adopt(bind)
+}
+
+/// Returns a cluster that has resumed after a lossy recovery. Client 1 had 10.0.0.1 before.
+fn resumed_cluster() -> Cluster {
+    let mut cluster = cluster();
+    assert!(is_bound(cluster.bind(A, "10.0.0.1", 1)));
+    cluster.now += 1;
+    let lossy = Some(LossyRecovery { lease_seconds_max: 86_400, authority_over: true });
+    let assertion = plan_assertion(&cluster.table, &cluster.table, A, &[], &[], lossy);
+    cluster.done(A, Command::AssertPartnerDown(Box::new(assertion.expect("A is a server"))));
+    cluster.done(A, Command::Resume { base_index: cluster.index });
+    cluster.now += 1;
+    cluster.keep_house_alone();
+    cluster
+}
+
+// proves [AV-W4]
+#[test]
+fn an_address_that_was_used_since_the_resumption_is_adopted_only_when_it_is_free_again() {
+    let mut cluster = resumed_cluster();
+    for _ in 0..2 {
+        assert!(is_bound(cluster.command(A, adoption("10.0.0.2", 2))), "also a second copy");
+    }
+    assert_eq!(cluster.command(A, adoption("10.0.0.2", 3)), refused(Refusal::HeldByAnother));
+    let (address, base_index) = (ip("10.0.0.2"), cluster.index);
+    cluster.done(A, Command::Release { address, client: client(2), base_index });
+    assert_eq!(cluster.command(A, adoption("10.0.0.2", 3)), refused(Refusal::NotYetFree));
+    cluster.keep_house_alone();
+    assert!(is_bound(cluster.command(A, adoption("10.0.0.2", 3))));
+    let (client, base_index) = (client(3), cluster.index);
+    cluster.done(A, Command::Decline { address, client, base_index, quarantine_seconds: 60 });
+    assert_eq!(cluster.command(A, adoption("10.0.0.2", 3)), refused(Refusal::Declined));
+}
+
+// proves [AV-W4]
+#[test]
+fn a_displaced_client_is_forgotten_when_the_resumption_is_over() {
+    let mut cluster = resumed_cluster();
+    let displaced = |cluster: &Cluster| {
+        cluster.table.globals().resumed.as_ref().map(|resumed| resumed.displaced.len())
+    };
+    assert!(is_bound(cluster.command(A, adoption("10.0.0.1", 2))));
+    assert_eq!(displaced(&cluster), Some(1));
+    cluster.now += 100 * 86_400;
+    cluster.settle(&[A]);
+    assert_eq!(displaced(&cluster), Some(0));
+}

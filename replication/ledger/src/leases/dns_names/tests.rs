@@ -406,3 +406,17 @@ fn entries_come_when_they_are_due_and_oldest_first() {
     server.table.set_names(ip(1), None);
     assert!(server.table.names().is_empty());
 }
+
+#[test]
+fn a_requested_update_repeats_only_the_names_that_exist() {
+    let mut server = SoleServer::new();
+    server.bind(1, 1, request(b'a'));
+    server.bind(2, 2, RequestedNames::Nothing);
+    let serial = server.entry(1).expect("it has a name").serial;
+    server.conclude(1, serial, DnsResult::Done);
+    assert_eq!(server.due(), []);
+    let outcome = server.commit(Command::UpdateNames(vec![ip(1), ip(2)]));
+    assert_eq!((outcome, server.due()), (Outcome::Done { count: 1 }, vec![ip(1)]));
+    // The result of the earlier update says nothing about this one.
+    assert_eq!(server.conclude(1, serial, DnsResult::Done), Outcome::Done { count: 0 });
+}
