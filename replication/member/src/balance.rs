@@ -162,8 +162,8 @@ pub struct PoolRotation {
 }
 
 impl PoolRotation {
-    /// Returns the plan for the next [`limits::POOLS_PER_PLAN`] pools, and for those in which
-    /// another server has no address for a client. `starved` has an address of each of these.
+    /// Returns the plan for the pools in which another server has no address for a client, and for
+    /// the next [`limits::POOLS_PER_PLAN`] pools. `starved` has an address of each of the former.
     pub fn plan_disowns(
         &mut self,
         view: &impl LedgerView,
@@ -173,14 +173,12 @@ impl PoolRotation {
     ) -> Vec<Command> {
         let layout = Layout::of(view);
         let mut rest = layout.pools().skip(self.next);
-        let mut pools = Vec::from_iter(rest.by_ref().take(limits::POOLS_PER_PLAN));
-        self.next = if rest.next().is_some() { self.next + pools.len() } else { 0 };
-        for pool in starved.filter_map(|address| layout.pool_of(address)) {
-            if !pools.contains(&pool) {
-                pools.push(pool);
-            }
-        }
-        plan_disowns_in(view, me, pools.into_iter(), held_in)
+        let due = Vec::from_iter(rest.by_ref().take(limits::POOLS_PER_PLAN));
+        self.next = if rest.next().is_some() { self.next + due.len() } else { 0 };
+        // The starved pools come first, because a plan has a limited number of moves.
+        let starved = BTreeSet::from_iter(starved.filter_map(|address| layout.pool_of(address)));
+        let others = due.into_iter().filter(|pool| !starved.contains(pool));
+        plan_disowns_in(view, me, starved.iter().copied().chain(others), held_in)
     }
 }
 

@@ -46,9 +46,9 @@ fn every_pool_is_balanced_in_turn() {
 
 // proves [AV-Q5]
 #[test]
-fn a_pool_with_a_waiting_client_does_not_wait_for_its_turn() {
+fn a_pool_with_a_waiting_client_goes_first_in_any_turn() {
     let (cluster, pools) = unbalanced();
     let last = pools[pools.len() - 1];
     let plan = next_plan(&mut PoolRotation::default(), &cluster, &[last, pools[0], last]);
-    assert_eq!(plan, [&pools[..POOLS_PER_PLAN], &[last]].concat());
+    assert_eq!(plan, [&[pools[0], last], &pools[1..POOLS_PER_PLAN]].concat());
 }
