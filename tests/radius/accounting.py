@@ -52,9 +52,16 @@ def check_sessions(site, leases):
 
 
 def has_only_ended_sessions(site, leases):
-    """Returns whether every session of these leases has a Start and a Stop."""
+    """Returns whether every session of these leases has a Start and a Stop.
+
+    Checks that each lease has one or two sessions, and shares none with another lease.
+    """
     all_sessions, statuses = sessions(site), collections.defaultdict(set)
     for lease in leases:
+        own = values(all_sessions[lease], UNIQUE_ID)
+        assert len(own) in (1, 2), all_sessions[lease]
+        for other, found in all_sessions.items():
+            assert other == lease or own.isdisjoint(values(found, UNIQUE_ID)), (lease, other)
         for record in all_sessions[lease]:
             statuses[record[UNIQUE_ID]].add(record[STATUS])
     return all(own == {"Start", "Stop"} for own in statuses.values())
