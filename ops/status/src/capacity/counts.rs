@@ -107,9 +107,10 @@ impl Counts {
             let skipped = owners.skipped.range(part.first_address()..=part.last_address());
             let skipped = skipped.filter(|key| view.is_free(**key)).count() as u64;
             let unassigned = view.unassigned_count(part).saturating_sub(skipped);
-            let waiting = if is_ipv6 { waiting_keys(view, part) } else { 0 };
-            self.waiting += waiting;
-            match waiting == 0 && owners.can_assign(part, ownership, view) {
+            let is_waiting = is_ipv6 && waiting_keys(view, part) > 0;
+            // After a length was changed and changed back, such a part can have leases of its own.
+            self.waiting += if is_waiting { unassigned } else { 0 };
+            match !is_waiting && owners.can_assign(part, ownership, view) {
                 true => self.available += unassigned,
                 false => self.held += unassigned,
             }

@@ -311,6 +311,16 @@ fn gauges_count_prefixes_that_are_delegated_free_or_waiting() {
 }
 
 #[test]
+fn delegated_prefixes_are_not_counted_as_waiting() {
+    let called = Called::dual_stack(2);
+    called.configure(&format!("{NETWORK}{}", NETWORK6.replace("= 56", "= 60")), 2);
+    called.member.enroll_another();
+    called.configure(&format!("{NETWORK}{NETWORK6}"), 3);
+    let pool = &called.shown("pools6")["items"][0];
+    assert!(pool["usage"]["size"] == 256 && pool["waiting"] == 254, "{pool}");
+}
+
+#[test]
 fn blocking_a_host_ends_its_ipv6_leases() {
     let called = Called::dual_stack(3);
     let by_mac = json!({"name": "a", "mac": "02:00:00:00:00:00", "blocked": true});
