@@ -40,12 +40,19 @@ impl<F: Family> Tracker<F> {
         if self.endings.has_since(key, last_transaction) {
             return false;
         }
-        // The answer to a bulk query may be older than an end that arrived before it.
-        if self.endings.may_be_of(key, last_transaction) && !self.queries.is_open(key) {
-            self.recheck(now, key);
-            return false;
+        if !self.endings.may_be_of(key, last_transaction) {
+            return true;
         }
-        true
+        match self.queries.asked_at(key) {
+            // The answer to a bulk query may be older than an end that arrived before it.
+            None => self.recheck(now, key),
+            // The server may have answered before it had committed the release.
+            Some(asked_at) if self.endings.is_recent(key, asked_at) => {
+                self.queries.plan(key, now.plus(SAME_TIME));
+            }
+            Some(_) => return true,
+        }
+        false
     }
 
     /// Notes that a server reports an active lease that is older than the one in the table. If it

@@ -56,8 +56,12 @@ impl<K: Copy + Ord> Endings<K> {
     /// True if the lease with this last transaction may be the one that has ended. An operator's
     /// release is no transaction of the client, so it has the same time.
     pub(crate) fn may_be_of(&self, address: K, last_transaction: Option<BootTime>) -> bool {
-        let both = self.by_address.get(&address).copied().zip(last_transaction);
-        both.is_some_and(|(ended_at, last)| last.since(ended_at) < SAME_TIME)
+        last_transaction.is_some_and(|last| self.is_recent(address, last))
+    }
+
+    /// True if the lease ended less than [`SAME_TIME`] before this time, or after it.
+    pub(crate) fn is_recent(&self, address: K, time: BootTime) -> bool {
+        self.by_address.get(&address).is_some_and(|ended_at| time.since(*ended_at) < SAME_TIME)
     }
 }
 

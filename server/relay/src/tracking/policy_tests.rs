@@ -34,6 +34,7 @@ both_families! {
     conflict_is_counted_and_reported_once,
     query_decides_between_clients_with_equal_times,
     slow_bulk_answer_does_not_restore_a_revoked_lease,
+    answer_that_crosses_a_release_does_not_restore_the_lease,
     leases_are_polled_without_bulk_leasequery,
     during_an_outage_only_a_server_that_knew_a_lease_revokes_it,
     redundant_agent_may_name_the_link_differently,
@@ -144,6 +145,23 @@ fn slow_bulk_answer_does_not_restore_a_revoked_lease<F: TestFamily>(mut rig: Rig
         let lease = rig.lease(number, 600);
         rig.receive(&[lease, Lease { is_active: false, ..lease }, lease]);
         assert_eq!((rig.wait(0), rig.holder(number)), (vec![number], None));
+        rig.answer(number, &[Lease { is_active, ..lease }]);
+        assert_eq!(rig.holder(number).is_some(), is_active);
+    }
+}
+
+fn answer_that_crosses_a_release_does_not_restore_the_lease<F: TestFamily>(mut rig: Rig<F>) {
+    rig.handle(Event::AllRecordsReceived);
+    for (number, is_active) in [(7, false), (8, true)] {
+        let lease = rig.lease(number, 0);
+        rig.receive(&[lease]);
+        rig.tracker.end(rig.now, F::key(number));
+        rig.refuse(number);
+        assert_eq!(rig.wait(0), [number]);
+        rig.answer(number, &[lease]);
+        assert_eq!(rig.holder(number), None);
+        // The client may have got the lease again through another relay agent.
+        assert_eq!(rig.wait(2), [number]);
         rig.answer(number, &[Lease { is_active, ..lease }]);
         assert_eq!(rig.holder(number).is_some(), is_active);
     }
