@@ -5,7 +5,9 @@ use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
 use std::time::Duration;
 use tests::client::Client;
+use tests::client6::Client6;
 use tests::cluster::Cluster;
+use tests::packet6::option::{ELAPSED_TIME, IA_NA};
 use tests::radius::RadiusServer;
 use tests::radius::attribute::{FRAMED_IP_ADDRESS, FRAMED_POOL};
 use tests::wait;
@@ -60,34 +62,64 @@ fn they_are_listed_but_never_exported_changed_or_pruned() -> Result<()> {
     Ok(())
 }
 
-#[test]
-fn a_renewal_that_crosses_the_block_is_revoked_too() -> Result<()> {
+/// Returns a pair with a witness, whose RADIUS server accepts the first client.
+fn rechecking_cluster() -> Result<(RadiusServer, Cluster)> {
     let radius = RadiusServer::start()?;
     radius.accept(&mac(1), &[]);
     let cluster = Cluster::start6(2, true, &network(&[&radius], "recheck = '1s'"))?;
-    let client = Client::new(1);
-    let renewal = client.request_extension(client.obtain(&cluster.relay(1, 0)?)?.yiaddr);
+    Ok((radius, cluster))
+}
+
+/// Blocks the first client, while one server decides its renewal without knowing of the block.
+/// `renew_at` sends the renewal to the server with that index.
+fn check_crossing_renewal(
+    (radius, cluster): &(RadiusServer, Cluster),
+    family: &str,
+    mut renew_at: impl FnMut(usize) -> Result<u32>,
+) -> Result<()> {
     cluster.wait_level()?;
     let prompt = cluster.leader()?.min(1);
-    let (lagging, mut relay) = (&cluster.members[1 - prompt], cluster.relay(1, prompt)?);
+    let lagging = &cluster.members[1 - prompt];
+    let list = ["lease", "list", "--state", "active", "--family", family, "--output", "json"];
     let has_no_lease = || {
-        let listed = cluster.members[prompt].succeed(&["lease", "list", "--state", "active"])?;
-        ensure!(!listed.contains(&mac(1)), "{listed}");
+        let listed: Vec<Value> = serde_json::from_str(&cluster.members[prompt].succeed(&list)?)?;
+        ensure!(listed.is_empty(), "{listed:?}");
         Ok(())
     };
     ensure!(has_no_lease().is_err());
 
-    // The paused server decides its copy of the renewal before it learns of the block.
     radius.reject(&mac(1));
     wait::hold(Duration::from_secs(1));
     lagging.pause()?;
-    relay.toward(cluster.servers()[1 - prompt]).send(&renewal)?;
+    renew_at(1 - prompt)?;
     wait::success(|| {
-        relay.toward(cluster.servers()[prompt]).send(&renewal)?;
+        renew_at(prompt)?;
         has_no_lease()
     })?;
     lagging.resume()?;
     wait::hold(Duration::from_secs(1));
     cluster.wait_level()?;
     wait::success(has_no_lease)
+}
+
+#[test]
+fn a_renewal_that_crosses_the_block_is_revoked_too() -> Result<()> {
+    let site @ (_, cluster) = &rechecking_cluster()?;
+    let (client, mut relay) = (Client::new(1), cluster.relay(1, 0)?);
+    let renewal = client.request_extension(client.obtain(&relay)?.yiaddr);
+    check_crossing_renewal(site, "ipv4", |server| {
+        relay.toward(cluster.servers()[server]).send(&renewal)
+    })
+}
+
+#[test]
+fn a_dhcpv6_renewal_that_crosses_the_block_is_revoked_too() -> Result<()> {
+    let site @ (_, cluster) = &rechecking_cluster()?;
+    let (client, mut relay) = (Client6::new(1).only(IA_NA), cluster.relay6(0)?);
+    // After so long, both servers answer, whichever is responsible for the client.
+    let renewal = client.renew(&client.obtain(&relay)?).without(ELAPSED_TIME);
+    let renewal = renewal.with(ELAPSED_TIME, u16::MAX.to_be_bytes());
+    check_crossing_renewal(site, "ipv6", |server| {
+        relay.toward(cluster.servers6()[server]).send(&renewal)
+    })
 }
