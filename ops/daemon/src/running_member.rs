@@ -138,11 +138,7 @@ impl RunningMember {
         const PORTION_LEN: usize = 1024;
         let mut next = Some(VpnAddress::FIRST);
         while let Some(first) = next {
-            next = self.read(|view| {
-                let mut bindings = view.journaled_from(first);
-                bindings.by_ref().take(PORTION_LEN).for_each(&mut visit);
-                bindings.next().map(|binding| binding.address)
-            });
+            next = self.read(|view| view.visit_journaled(first, PORTION_LEN, &mut visit));
         }
     }
 

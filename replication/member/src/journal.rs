@@ -442,6 +442,11 @@ impl Journal {
         self.allocated.iter().map(|(range, _)| range)
     }
 
+    /// The parts of [`Journal::allocated_ranges`] that are in this range.
+    pub(crate) fn allocated_within(&self, range: KeyRange) -> impl Iterator<Item = KeyRange> + '_ {
+        self.allocated.within(range).map(|(part, _)| part)
+    }
+
     /// How many more promises run for this class than in the applied state; negative if fewer.
     pub(crate) fn held_in_class(&self, class: ClassNumber) -> i64 {
         self.in_classes.get(&class).copied().unwrap_or(0)

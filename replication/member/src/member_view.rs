@@ -51,9 +51,17 @@ impl<'a, V: LedgerView> MemberView<'a, V> {
         MemberView { applied, journal: None, for_queries: None }
     }
 
-    /// The bindings from `first` on that differ from the applied ones, ascending by address.
-    pub fn journaled_from(&self, first: LeaseKey) -> impl Iterator<Item = &Binding> + '_ {
-        self.journal.iter().flat_map(move |journal| journal.journaled_from(first))
+    /// Visits the bindings that differ from the applied ones.
+    ///
+    /// One call examines at most `limit` records, merged or not, in ascending order from `first`.
+    /// It returns the address at which to continue.
+    pub fn visit_journaled(
+        &self,
+        first: LeaseKey,
+        limit: usize,
+        visit: impl FnMut(&Binding),
+    ) -> Option<LeaseKey> {
+        self.journal.as_ref()?.visit_journaled(first, limit, visit)
     }
 
     /// Copies the journal records with this key that the indexes of the applied state may not find

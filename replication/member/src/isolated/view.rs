@@ -89,8 +89,17 @@ impl<'a, V: LedgerView> JournalView<'a, V> {
         union(self.journal.addresses_by(key, first), unapplied.into_iter().flatten())
     }
 
-    pub(crate) fn journaled_from(&self, first: LeaseKey) -> impl Iterator<Item = &Binding> + '_ {
-        self.addresses_from(first).filter_map(|address| self.journaled(address))
+    /// See [`MemberView::visit_journaled`](crate::MemberView::visit_journaled).
+    pub(crate) fn visit_journaled(
+        &self,
+        first: LeaseKey,
+        limit: usize,
+        visit: impl FnMut(&Binding),
+    ) -> Option<LeaseKey> {
+        let mut addresses = self.addresses_from(first);
+        let examined = addresses.by_ref().take(limit);
+        examined.filter_map(|address| self.journaled(address)).for_each(visit);
+        addresses.next()
     }
 
     /// See [`MemberView::copy_new_records`](crate::MemberView::copy_new_records).
@@ -258,11 +267,11 @@ impl<V: LedgerView> LedgerView for JournalView<'_, V> {
     }
 
     fn unassigned_count(&self, range: KeyRange) -> u64 {
-        let journaled = self.journaled_from(range.first_address()).map(|binding| binding.address);
-        let assigned = journaled
-            .take_while(|address| range.contains(*address))
-            .filter(|address| self.applied.is_free(*address) && !self.is_free(*address));
-        self.applied.unassigned_count(range) - assigned.count() as u64
+        // Clients wait while this runs, so it must not read a million records [AV-J6]. The merged
+        // addresses of these ranges are already assigned in the applied state.
+        let allocated = self.journal.allocated_within(range);
+        let assigned: u64 = allocated.map(|part| self.applied.unassigned_count(part)).sum();
+        self.applied.unassigned_count(range) - assigned
     }
 
     fn due(&self, limit: usize) -> Vec<LeaseKey> {

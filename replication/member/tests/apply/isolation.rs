@@ -4,7 +4,7 @@ use super::*;
 use replication_ledger::RunningTime;
 use replication_member::{
     BootTime, Journal, JournalGate, Narrowing, PromiseLimit, PromiseTime, Unconfirmed,
-    plan_assertion,
+    plan_assertion, plan_merges,
 };
 
 // proves [AV-G1]
@@ -74,6 +74,47 @@ fn the_journal_permits_an_ack_only_for_a_durable_record() {
     assert!(!is_permitted(0, 0, false), "it is not on the disk");
     assert!(!is_permitted(1, 2_001, false), "it is too late");
     assert!(!is_permitted(1, 0, true), "the phase has ended");
+}
+
+/// Returns a cluster with one committed lease, and a journal of A with its renewal and three new
+/// leases. The first `merged` of these four records are merged.
+fn partly_merged(merged: usize) -> (Cluster, JournalGate) {
+    let mut cluster = Cluster::new();
+    assert!(is_bound(cluster.bind(B, "10.0.0.5", 5)));
+    let (mut gate, now) = isolated(&cluster, Narrowing::default());
+    let records = [1, 2, 4, 5].map(|number| {
+        let command = bind(&format!("10.0.0.{number}"), number);
+        let recorded = gate.promise(5, &cluster.table, &command, now, PromiseLimit::Open);
+        recorded.expect("A may promise it").expect("a promise has a record").record
+    });
+    for command in plan_merges(records.into_iter().take(merged), 0, now) {
+        cluster.command(A, command);
+    }
+    (cluster, gate)
+}
+
+// proves [AV-I6]
+#[test]
+fn each_lease_is_counted_once_during_a_merge() {
+    for merged in 0..=4 {
+        let (cluster, gate) = partly_merged(merged);
+        let pool = range("10.0.0.1", "10.0.0.8");
+        assert_eq!(cluster.table.unassigned_count(pool), 7 - merged.min(3) as u64);
+        let view = gate.view(&cluster.table);
+        assert_eq!(view.unassigned_count(pool), 4, "{merged} merged");
+        assert_eq!(view.unassigned_count(range("10.0.0.2", "10.0.0.3")), 1, "{merged} merged");
+    }
+}
+
+// proves [AV-J6]
+#[test]
+fn merged_records_count_toward_the_limit_of_a_visit() {
+    let (cluster, gate) = partly_merged(3);
+    let (view, mut visited) = (gate.view(&cluster.table), Vec::new());
+    let mut visit = |first| view.visit_journaled(first, 2, |binding| visited.push(binding.address));
+    assert_eq!(visit(LeaseKey::FIRST), Some(ip("10.0.0.4")));
+    assert_eq!(visit(ip("10.0.0.4")), None);
+    assert_eq!(visited, [ip("10.0.0.5")]);
 }
 
 // proves [AV-I4]
