@@ -87,7 +87,7 @@ impl Copied {
         let text = std::fs::read_to_string(&manifest)?;
         let other_version = text.replacen("\nversion = \"", "\nversion = \"9", 1);
         ensure!(other_version != text, "Cargo.toml has no version");
-        std::fs::write(&manifest, other_version)?;
+        std::fs::write(&manifest, without_optimization(&other_version))?;
         Ok(Copied { folder })
     }
 
@@ -116,6 +116,16 @@ impl Copied {
         let why = line_with("fails after").or_else(|| line_with("FAILED"));
         Ok(why.unwrap_or("it fails").to_owned())
     }
+}
+
+/// Removes the optimization of the workspace's own crates from its manifest. They are compiled
+/// again for each mutation, which takes much longer than running the test.
+fn without_optimization(manifest: &str) -> String {
+    let optimizes_own_crate = |line: &str| {
+        let prefixes = ["replication-", "server-", "tests-"];
+        prefixes.iter().any(|prefix| line.starts_with(prefix)) && line.contains(".opt-level")
+    };
+    manifest.split_inclusive('\n').filter(|line| !optimizes_own_crate(line)).collect()
 }
 
 /// Copies everything except built files and the folder of git.
@@ -173,5 +183,11 @@ mod tests {
         }
         let names: BTreeSet<&str> = mutations().map(|mutation| mutation.name).collect();
         assert_eq!(names.len(), mutations().count(), "two have one name");
+    }
+
+    #[test]
+    fn only_the_optimization_of_the_workspaces_crates_is_removed() {
+        let kept = "server-wire = { path = \"server/wire\" }\ntokio.opt-level = 1\n";
+        assert_eq!(without_optimization(&format!("server-wire.opt-level = 1\n{kept}")), kept);
     }
 }
