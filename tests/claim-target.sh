@@ -12,7 +12,7 @@ marker=$target/last-clone
 # In Cargo.lock, the packages of this workspace are those without a source.
 awk -v RS= -F '"' '/^\[\[package\]\]/ && !/\nsource = / { print $2 }' "$root/Cargo.lock" |
   while read -r name; do
-    rm -rf "$target"/{*,*/*}/.fingerprint/"$name"-????????????????
+    rm -rf "$target"/{*,*/*}/build/"$name"/*/fingerprint
   done
 mkdir -p "$target"
 echo "$root" >"$marker"

@@ -69,7 +69,7 @@ jobs:
           docker run --privileged --init --network host --env CI --env PARTS
           --volume "$PWD:/source" --workdir /source --env CARGO_TARGET_DIR=/source/target
           ${MAMBA_EXE:+--volume "$MAMBA_EXE:/usr/local/bin/micromamba"}
-          rust:1.95-bookworm sh -ec
+          rust:1.100-bookworm sh -ec
           'rustup component add llvm-tools; git config --global --add safe.directory /source; make test-long'
       - if: failure()
         uses: actions/upload-artifact@v7

@@ -13,7 +13,7 @@ jobs:
     timeout-minutes: 240
     # On Debian 12, the programs need no newer glibc than Enterprise Linux 9 has.
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v7

@@ -18,7 +18,7 @@ jobs:
     timeout-minutes: 120
     # The suites install Debian's packages, and make network namespaces and containers.
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       options: --privileged --init
     env:
       XDG_CACHE_HOME: /var/cache/ci

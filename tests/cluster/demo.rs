@@ -67,7 +67,7 @@ fn demo_shows(environment: &[&str], exit_after: Option<&str>, expected: &[&str])
     }
     // `LEASEHOLD_BIN` may name a program that was built with another profile than this test.
     let test = std::env::current_exe()?;
-    if binary()?.canonicalize()?.parent() == test.ancestors().nth(2) {
+    if binary()?.canonicalize()?.parent().is_some_and(|profile| test.starts_with(profile)) {
         ensure!(said.contains("this is a debug build") == cfg!(debug_assertions), "{said}");
     }
     traffic

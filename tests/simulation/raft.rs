@@ -86,8 +86,7 @@ impl World {
             written_at: 0,
             is_noted: true.into(),
         });
-        for position in 0..len {
-            let node = &mut self.nodes[position];
+        for node in &mut self.nodes[..len] {
             node.term = 1;
             node.log.push(Rc::clone(&entry));
             node.durable = 1;

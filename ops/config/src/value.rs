@@ -208,7 +208,7 @@ pub fn readable_text(octets: &[u8]) -> Option<String> {
         true => c.to_string().as_bytes().escape_ascii().to_string(),
         false => c.to_string(),
     });
-    Some(shown.collect()).filter(|_| !text.is_empty())
+    (!text.is_empty()).then(|| shown.collect())
 }
 
 #[cfg(test)]

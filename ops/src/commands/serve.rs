@@ -40,7 +40,7 @@ pub(crate) fn run(arguments: Arguments) -> ! {
     let status = match serve_member(arguments) {
         Ok(()) => 0,
         Err(error) => {
-            super::failed(&error);
+            _ = super::failed(&error);
             1
         }
     };

@@ -323,7 +323,7 @@ impl StoredAuthority {
         // The boot clock of a paused virtual machine stands still, so the wall clock counts
         // instead.
         let paused = by_wall > by_boot.saturating_add(PAUSE_MAX_MILLIS);
-        Some(if paused { by_wall } else { by_boot }).filter(|_| by_boot >= 0)
+        (by_boot >= 0).then_some(if paused { by_wall } else { by_boot })
     }
 }
 

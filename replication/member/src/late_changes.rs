@@ -117,7 +117,7 @@ mod tests {
             let found = late.within(at(number * 100)..=at(number * 100));
             assert!(found.iter().any(|range| range.contains(&(number * 10 + 1))), "{number}");
         }
-        assert_eq!(late.within(at(9_950)..=Timestamp::NEVER), [1001..=1001]);
+        assert_eq!(late.within(at(9_950)..=Timestamp::NEVER), [RangeInclusive::new(1001, 1001)]);
     }
 
     // proves [AV-I6]

@@ -32,8 +32,8 @@ impl ClusterKey {
     /// If the system has no random numbers.
     pub fn draw(entropy: &dyn Entropy) -> io::Result<ClusterKey> {
         let mut octets = [0; ClusterKey::LEN];
-        for half in octets.chunks_exact_mut(16) {
-            half.copy_from_slice(&entropy.draw()?.to_be_bytes());
+        for half in octets.as_chunks_mut().0 {
+            *half = entropy.draw()?.to_be_bytes();
         }
         Ok(ClusterKey(octets))
     }

@@ -45,7 +45,7 @@ impl<S: StateMachineStore> DnsBackend for MemberHandle<TokioRuntime, S> {
             && matches!(self.mode(), Mode::Quorum | Mode::Sole)
     }
 
-    fn with_view<R>(&self, look: impl for<'a> FnOnce(&S::Table) -> R) -> R {
+    fn with_view<R>(&self, look: impl FnOnce(&S::Table) -> R) -> R {
         look(&self.view())
     }
 

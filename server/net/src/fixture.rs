@@ -131,7 +131,7 @@ impl LeaseBackend for Cluster {
 
     fn with_view<R>(&self, look: impl FnOnce(&ReferenceTable) -> R) -> R {
         let once = |left: usize| left.checked_sub(1);
-        if self.panics_left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, once).is_ok() {
+        if self.panics_left.try_update(Ordering::Relaxed, Ordering::Relaxed, once).is_ok() {
             panic!("a test wants this");
         }
         look(&self.table.read())

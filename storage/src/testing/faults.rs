@@ -40,7 +40,7 @@ impl FaultyLogStore {
     fn admit(&self, operation: &'static str) -> Result<(), StorageError> {
         let left = self
             .writes_left
-            .fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1));
+            .try_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1));
         match left {
             Ok(_) => Ok(()),
             Err(_) => Err(failure(operation)),

@@ -135,8 +135,7 @@ fn a_reservation_is_told_to_who_asks_for_it_and_marked_as_one() -> Result<()> {
 /// Returns the addresses in associated-ip, in their order.
 fn associated(reply: &Packet) -> Vec<Ipv4Addr> {
     let value = reply.option(option::ASSOCIATED_IP).unwrap_or_default();
-    let octets = value.chunks_exact(4);
-    octets.map(|each| Ipv4Addr::new(each[0], each[1], each[2], each[3])).collect()
+    value.as_chunks().0.iter().copied().map(Ipv4Addr::from_octets).collect()
 }
 
 fn used_in_turn(site: &Site, relay: &Relay) -> Result<(Key, Ipv4Addr, Ipv4Addr)> {

@@ -106,11 +106,8 @@ pub(crate) fn md5(message: &[u8]) -> [u8; 16] {
     let end = padded.len();
     padded[end - 8..].copy_from_slice(&(message.len() as u64 * 8).to_le_bytes());
     let mut state: [u32; 4] = [0x6745_2301, 0xefcd_ab89, 0x98ba_dcfe, 0x1032_5476];
-    for block in padded.chunks_exact(64) {
-        let words: Vec<u32> = block
-            .chunks_exact(4)
-            .map(|word| u32::from_le_bytes([word[0], word[1], word[2], word[3]]))
-            .collect();
+    for block in padded.as_chunks::<64>().0 {
+        let words: Vec<u32> = block.as_chunks().0.iter().copied().map(u32::from_le_bytes).collect();
         let [mut a, mut b, mut c, mut d] = state;
         for step in 0..64 {
             let (mixed, word) = match step / 16 {
@@ -130,8 +127,8 @@ pub(crate) fn md5(message: &[u8]) -> [u8; 16] {
         }
     }
     let mut digest = [0; 16];
-    for (octets, word) in digest.chunks_exact_mut(4).zip(state) {
-        octets.copy_from_slice(&word.to_le_bytes());
+    for (octets, word) in digest.as_chunks_mut().0.iter_mut().zip(state) {
+        *octets = word.to_le_bytes();
     }
     digest
 }

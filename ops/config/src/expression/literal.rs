@@ -99,8 +99,8 @@ fn in_word(word: &str, kind: Kind) -> Option<Literal> {
     }
     if word.bytes().all(|digit| digit.is_ascii_digit()) {
         let number = word.parse().ok()?;
-        return Some(Literal::Span(number, number))
-            .filter(|_| !matches!(kind, Kind::Address | Kind::EitherAddress));
+        let is_address = matches!(kind, Kind::Address | Kind::EitherAddress);
+        return (!is_address).then_some(Literal::Span(number, number));
     }
     let is_address = word.starts_with(|c: char| c.is_ascii_digit()) && kind != Kind::Number;
     let range = is_address.then(|| value::range(word).ok())??;

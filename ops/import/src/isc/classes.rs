@@ -118,8 +118,8 @@ impl Importer<'_> {
                 let value = reader(if verb == "spawn" { 2 } else { 1 }).data()?;
                 // dhcpd has not chosen an address yet.
                 let is_early = value.contains(&|term| *term == Term::Address);
-                let value = Some(value)
-                    .filter(|_| !is_early)
+                let value = (!is_early)
+                    .then_some(value)
                     .ok_or("A class cannot depend on the leased address.")?;
                 let draft = &mut self.classes[position];
                 (draft.compared, draft.spawns) = (Some(value), verb == "spawn");

@@ -234,7 +234,7 @@ impl<'s> Run<'s, '_, '_> {
             return self.resolve(value).and_then(whole);
         }
         if let Some(own) = self.last(|values| values.parameters.options.get(&code)) {
-            let value = Some(own.data.term()).filter(|_| own.sending != Sending::Never)?;
+            let value = (own.sending != Sending::Never).then(|| own.data.term())?;
             return self.resolve(&value).and_then(whole);
         }
         let chosen = (code == VENDOR).then(|| self.last(|values| values.vendor_space.as_ref()));

@@ -201,9 +201,7 @@ impl Importer<'_> {
         values: impl Iterator<Item = &'v Values>,
     ) -> Option<String> {
         let own = substitute(value, &|name| match name {
-            variables::HOST => {
-                Some(&host.name).filter(|_| host.is_known).map(|name| name[..].into())
-            }
+            variables::HOST => host.is_known.then(|| host.name[..].into()),
             _ => host.host_name.as_deref().map(Term::from),
         });
         let mut levels =

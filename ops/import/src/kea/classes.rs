@@ -103,7 +103,7 @@ impl Importer<'_> {
         let (uses, place) = (&mut self.class_uses, subnet.object.place);
         uses.guards
             .extend(subnet.guards.iter().flatten().map(|name| (place.clone(), (*name).to_owned())));
-        let link = Some(link).filter(|_| !subnet.has_local_classes);
+        let link = (!subnet.has_local_classes).then_some(link);
         let names = uses.additional.add(&subnet.additional, (position, None), link);
         if link.is_some() {
             uses.note_order(place, &names);

@@ -92,7 +92,7 @@ pub(crate) fn report_hidden_hosts(hosts: &[Host], keys: &Keys, report: &mut Impo
             match kind {
                 KeyKind::Named(key) => {
                     let first = named.entry(*key).or_default();
-                    *first = first.or(Some(host).filter(|_| !host.is_known && host.has_settings()));
+                    *first = first.or((!host.is_known && host.has_settings()).then_some(host));
                     has_folded |= !host.is_known;
                 }
                 KeyKind::Mac | KeyKind::ClientId | KeyKind::Duid => has_devices = true,
