@@ -14,7 +14,6 @@
 #   netbox      the databases of NetBox
 #   radius      FreeRADIUS
 #   kerberos, samba  BIND, MIT Kerberos and Samba, for the tests of GSS-TSIG
-#   profiles    llvm-profdata and llvm-cov, for ops/deploy/build.sh and tests/coverage/run.sh
 #   rpm         the packaging tools and the image's Kerberos library, for ops/deploy/package.sh
 #   python, node, shellcheck  for tests/lint/run.sh
 # No package is removed, and one is upgraded only if a new package requires that. Without root or
@@ -216,7 +215,6 @@ find_missing() {
       kea-api) need_debian_packages "${KEA_API[@]}" ;;
       kerberos) need_debian_packages "${KERBEROS[@]}" ;;
       samba) need_debian_packages "${SAMBA[@]}" ;;
-      profiles) need_debian_packages llvm-19 ;;
       rpm) need_debian_packages dpkg-dev rpm libgssapi-krb5-2 ;;
       shellcheck) need_debian_packages shellcheck ;;
       python) need_debian_packages python3-venv ;;

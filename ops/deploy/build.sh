@@ -8,7 +8,7 @@
 #   TRAINING=no    compiles once, without a profile
 #   TRAINING=FILE  compiles once, with the programs/leasehold.profdata of an earlier build. No two
 #                  trainings count exactly alike, so keep that file to repeat a build
-#   LLVM_PROFDATA  the tool that merges profiles; default: that of rustup, or else Debian's
+#   LLVM_PROFDATA  the tool that merges profiles; default: that of rustup's llvm-tools
 set -euo pipefail
 fail() { echo "build.sh: $*" >&2; exit 1; }
 case ${TRAINING:=yes} in
@@ -25,13 +25,9 @@ trap 'rm -rf "$work"' EXIT
 
 # The format of profiles changes with some versions of LLVM. An empty program shows that at once.
 find_profdata() {
-  local advice="Run \`rustup component add llvm-tools\` in \`make shell\`, or build with TRAINING=no."
+  local advice="Set LLVM_PROFDATA to the tool of the same LLVM version, or build with TRAINING=no."
   if [ -z "${LLVM_PROFDATA:-}" ]; then
-    LLVM_PROFDATA=$(rustc --print sysroot)/lib/rustlib/$host/bin/llvm-profdata
-    if [ ! -x "$LLVM_PROFDATA" ]; then
-      tests/install-packages.sh profiles || fail "llvm-profdata is missing. $advice"
-      LLVM_PROFDATA=llvm-profdata-19
-    fi
+    LLVM_PROFDATA=$(tests/install-llvm-tools.sh)/llvm-profdata || fail "llvm-profdata is missing. $advice"
   fi
   echo 'fn main() {}' | rustc -Cprofile-generate -o "$target/profiles/empty" - &&
     LLVM_PROFILE_FILE=$work/empty "$target/profiles/empty" &&

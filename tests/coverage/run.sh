@@ -9,6 +9,7 @@ cd "$(dirname "$0")/../.."
 export CARGO_TARGET_DIR=${CARGO_TARGET_DIR:?run it with: make test-long PARTS=coverage}/coverage
 export RUSTC_WORKSPACE_WRAPPER=$PWD/tests/coverage/rustc.sh
 unset LEASEHOLD_BIN RELAY_BIN LOAD_BIN GUARD_BIN MAKEFLAGS
+llvm=$(tests/install-llvm-tools.sh)
 counts=$CARGO_TARGET_DIR/counts
 report=$CARGO_TARGET_DIR/report
 rm -rf "$counts" "$report"
@@ -17,14 +18,14 @@ status=0
 # With %m, the processes of one program share a file. With %c, they write to it continuously.
 LLVM_PROFILE_FILE=$counts/%m%c.profraw make test PARTS= TEST_PROFILE= || status=$?
 
-llvm-profdata-19 merge --sparse --output "$counts/all.profdata" "$counts"/*.profraw
+"$llvm/llvm-profdata" merge --sparse --output "$counts/all.profdata" "$counts"/*.profraw
 mapfile -t programs < <(
   storage/bin/cargo build --locked --workspace --bins --example guard --tests --message-format=json |
     sed -n 's/.*"executable":"\([^"]*\)".*/--object=\1/p'
 )
 options=(--instr-profile "$counts/all.profdata" --ignore-filename-regex '(/|_)tests(/|\.rs$)' "${programs[@]}")
-llvm-cov-19 show "${options[@]}" --format html --show-instantiations=false --output-dir "$report" --sources ops replication server storage
-llvm-cov-19 report "${options[@]}" --sources ops replication server storage >"$report/summary.txt"
+"$llvm/llvm-cov" show "${options[@]}" --format html --show-instantiations=false --output-dir "$report" --sources ops replication server storage
+"$llvm/llvm-cov" report "${options[@]}" --sources ops replication server storage >"$report/summary.txt"
 awk '$1 == "TOTAL" { print "Lines executed: " $10 " of " $8 }' "$report/summary.txt"
 echo "The report is in $report/index.html"
 exit "$status"

@@ -348,7 +348,6 @@ pub(crate) const PARTS: &[Part] = &[
         name: "coverage",
         about: "a report of the lines that make test executes",
         steps: &[Script("coverage", "tests/coverage/run.sh")],
-        packages: &["profiles"],
         profile: "dev",
         ..LONG
     },
