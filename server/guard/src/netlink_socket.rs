@@ -23,12 +23,14 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) struct NetlinkSocket {
     socket: Socket,
     buffer: Vec<u8>,
+    /// The length of the last datagram in `buffer`.
+    received_len: usize,
     send_buffer_len: usize,
 }
 
 impl NetlinkSocket {
-    pub(crate) fn open(protocol: isize) -> io::Result<NetlinkSocket> {
-        let mut socket = Socket::new(protocol)?;
+    pub(crate) fn open(protocol: i32) -> io::Result<NetlinkSocket> {
+        let socket = Socket::new(protocol)?;
         socket.bind_auto()?;
         socket.connect(&SocketAddr::new(0, 0))?;
         // Only root may set more than the system's limit. Others get as much as the limit permits.
@@ -38,7 +40,12 @@ impl NetlinkSocket {
         // This makes errors short. Older kernels give no reasons.
         let _ = socket.set_cap_ack(true);
         let _ = socket.set_ext_ack(true);
-        Ok(NetlinkSocket { socket, buffer: Vec::with_capacity(DATAGRAM_LEN), send_buffer_len: 0 })
+        Ok(NetlinkSocket {
+            socket,
+            buffer: vec![0; DATAGRAM_LEN],
+            received_len: 0,
+            send_buffer_len: 0,
+        })
     }
 
     /// Sends requests in one datagram, and returns the results. If thousands of requests fail,
@@ -53,7 +60,7 @@ impl NetlinkSocket {
         self.socket.send(octets, 0)?;
         let mut answers = Vec::new();
         while self.receive_after_loss()? {
-            answers.extend(messages(&self.buffer).filter_map(|m| Acknowledgement::read(&m)));
+            answers.extend(messages(self.received()).filter_map(|m| Acknowledgement::read(&m)));
         }
         Ok(answers)
     }
@@ -72,7 +79,7 @@ impl NetlinkSocket {
             if !self.wait(ANSWER_TIMEOUT)? || !self.receive(MsgFlags::MSG_DONTWAIT)? {
                 return Err(io::ErrorKind::TimedOut.into());
             }
-            for message in messages(&self.buffer) {
+            for message in messages(self.received()) {
                 was_changed |= message.flags & INTERRUPTED != 0;
                 match Acknowledgement::read(&message) {
                     Some(result) => return Ok((result, was_changed)),
@@ -101,13 +108,20 @@ impl NetlinkSocket {
     pub(crate) fn receive_now(
         &mut self,
     ) -> io::Result<Option<impl Iterator<Item = NetlinkMessage<'_>>>> {
-        Ok(self.receive(MsgFlags::MSG_DONTWAIT)?.then(|| messages(&self.buffer)))
+        Ok(self.receive(MsgFlags::MSG_DONTWAIT)?.then(|| messages(self.received())))
+    }
+
+    fn received(&self) -> &[u8] {
+        &self.buffer[..self.received_len]
     }
 
     fn receive(&mut self, flags: MsgFlags) -> io::Result<bool> {
-        self.buffer.clear();
+        self.received_len = 0;
         match self.socket.recv(&mut self.buffer, flags.bits()) {
-            Ok(_) => Ok(true),
+            Ok(len) => {
+                self.received_len = len;
+                Ok(true)
+            }
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => Ok(false),
             Err(error) => Err(error),
         }
@@ -145,7 +159,7 @@ impl NetlinkSocket {
 mod tests {
     use super::*;
     use crate::netlink_message::NetlinkWriter;
-    use netlink_sys::constants::NETLINK_ROUTE;
+    use nix::libc::NETLINK_ROUTE;
 
     /// Older kernels return several errors for each guarded interface that does not exist.
     #[test]

@@ -5,7 +5,7 @@ use crate::kernel_table::KernelTable;
 use crate::netlink_socket::NetlinkSocket;
 use crate::source::InterfaceName;
 use crate::transaction::request_rules;
-use netlink_sys::constants::NETLINK_NETFILTER;
+use nix::libc::NETLINK_NETFILTER;
 use nix::net::if_::if_nametoindex;
 use std::collections::BTreeSet;
 use std::fmt;

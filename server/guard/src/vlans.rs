@@ -5,7 +5,7 @@ use crate::link_message::{self, Link};
 use crate::netlink_socket::NetlinkSocket;
 use crate::ruleset::Vlan;
 use crate::source::InterfaceName;
-use netlink_sys::constants::NETLINK_ROUTE;
+use nix::libc::NETLINK_ROUTE;
 use std::collections::BTreeMap;
 
 /// Returns all VLANs by the names of their interfaces.

@@ -8,7 +8,7 @@ use super::examination::{STAMP, StampFile, damage_of};
 use super::{DATABASE, History};
 use crate::StorageError;
 use crate::damage::{self, Aside};
-use parking_lot::{Mutex, RwLock};
+use parking_lot::{Mutex, RecursiveRwLock};
 use replication_ledger::{Event, EventId, Holding, LogTime, Timestamp, Version};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -18,7 +18,7 @@ pub struct Archive {
     data_dir: PathBuf,
     /// `None` after a replacement has failed. Nobody waits for the write lock, because a backup may
     /// read for minutes.
-    history: RwLock<Option<History>>,
+    history: RecursiveRwLock<Option<History>>,
     damage: Mutex<Option<String>>,
     /// Locked before `history`.
     writing: Mutex<Writing>,
@@ -62,7 +62,7 @@ impl Archive {
         let stamp = StampFile::create(data_dir, &history)?;
         Ok(Archive {
             data_dir: data_dir.to_owned(),
-            history: RwLock::new(Some(history)),
+            history: RecursiveRwLock::new(Some(history)),
             damage: Mutex::new(None),
             writing: Mutex::new(Writing { stamp, position, gaps: 0 }),
             changes: AtomicU64::new(0),
@@ -77,7 +77,7 @@ impl Archive {
         &self,
         work: impl FnOnce(&History) -> Result<T, StorageError>,
     ) -> Result<T, StorageError> {
-        let history = self.history.read_recursive();
+        let history = self.history.read();
         let result = work(history.as_ref().ok_or(StorageError::Closed)?);
         if let Some(cause) = result.as_ref().err().and_then(damage_of_history) {
             self.damage.lock().get_or_insert(cause);

@@ -37,7 +37,9 @@ use crate::ledger::revisions::{revisions_kept_since, write_revisions};
 use crate::ledger::snapshot::{Filling, SnapshotReader};
 use crate::table::Table;
 use crate::{StorageError, metrics};
-use parking_lot::{Condvar, MappedRwLockReadGuard, Mutex, RwLock, RwLockReadGuard};
+use parking_lot::{
+    Condvar, MappedRwLockReadGuard, Mutex, RwLock, RwLockReadGuard, RwLockWriteGuard,
+};
 use replication_ledger::{Binding, EventId, Globals, LedgerView};
 use rocksdb::{DB, IteratorMode, SstFileWriter, WriteBatch};
 use std::io::Read;
@@ -171,7 +173,8 @@ impl LedgerStore {
                 outcomes.push(state.apply(entry)?);
             }
             let changed_len = state.table.changed_len();
-            drop(state);
+            // Waiting readers get the lock before the next chunk takes it again.
+            RwLockWriteGuard::unlock_fair(state);
             if changed_len >= IMAGE_CHANGED_LEN {
                 self.wake_image_thread();
             }

@@ -9,7 +9,7 @@ use crate::netlink_socket::NetlinkSocket;
 use crate::route_message::{GET_NEIGHBOURS, GET_ROUTES, read_neighbour, request, set_neighbour};
 use crate::vlans::links;
 use crate::{GuardError, InterfaceName, PacketSource};
-use netlink_sys::constants::NETLINK_ROUTE;
+use nix::libc::NETLINK_ROUTE;
 use std::collections::BTreeSet;
 use std::net::Ipv6Addr;
 

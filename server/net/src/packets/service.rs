@@ -256,7 +256,10 @@ pub(crate) fn with_batch_context<P: LeaseBackend, R>(
         if !is_unconfirmed {
             offers.doubts.clear();
         }
-        body(&context, &mut offers)
+        let result = body(&context, &mut offers);
+        // Under overload the next batch follows at once, and must not starve a waiting thread.
+        MutexGuard::unlock_fair(offers);
+        result
     });
     (standing, result)
 }
