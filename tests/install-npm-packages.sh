@@ -6,7 +6,7 @@
 set -euo pipefail
 version=$(sha256sum <"$1/package-lock.json" | cut -c 1-16)
 tools=${XDG_CACHE_HOME:-$HOME/.cache}/leasehold/$(basename "$1")/$version
-command -v npm >/dev/null || "$(dirname "$0")/install-packages.sh" node >&2
+"$(dirname "$0")/check-node.sh" "$1"
 mkdir -p "$tools"
 # Parallel test runs share the cache.
 exec 9>"$tools/lock"

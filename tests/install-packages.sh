@@ -15,7 +15,7 @@
 #   radius      FreeRADIUS
 #   kerberos, samba  BIND, MIT Kerberos and Samba, for the tests of GSS-TSIG
 #   rpm         the packaging tools and the image's Kerberos library, for ops/deploy/package.sh
-#   python, node, shellcheck  for tests/lint/run.sh
+#   python, shellcheck  for tests/lint/run.sh
 # No package is removed, and one is upgraded only if a new package requires that. Without root or
 # passwordless sudo, the script prints the command to run. It never prompts.
 # Exit status: 0 nothing is missing now, 1 something is, 2 unknown group.
@@ -218,7 +218,6 @@ find_missing() {
       rpm) need_debian_packages dpkg-dev rpm libgssapi-krb5-2 ;;
       shellcheck) need_debian_packages shellcheck ;;
       python) need_debian_packages python3-venv ;;
-      node) have npm || need_debian_packages nodejs npm ;;
       monitoring) need_debian_packages prometheus ;;
       netbox) need_debian_packages iproute2 postgresql libpq-dev redis-server ;;
       radius) need_debian_packages iproute2 nftables freeradius freeradius-utils python3 ;;

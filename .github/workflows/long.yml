@@ -57,6 +57,9 @@ jobs:
           persist-credentials: false
           # The upgrade tests build earlier releases.
           fetch-depth: 0
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       # These parts need a newer Python or Kerberos than the container has.
       - if: matrix.part == 'netbox' || matrix.part == 'hung-kdc'
         uses: mamba-org/setup-micromamba@v3
@@ -68,9 +71,11 @@ jobs:
         run: >-
           docker run --privileged --init --network host --env CI --env PARTS
           --volume "$PWD:/source" --workdir /source --env CARGO_TARGET_DIR=/source/target
+          --volume "$(dirname "$(command -v node)")/..:/opt/node"
           ${MAMBA_EXE:+--volume "$MAMBA_EXE:/usr/local/bin/micromamba"}
           rust:1.100-bookworm sh -ec
-          'rustup component add llvm-tools; git config --global --add safe.directory /source; make test-long'
+          'rustup component add llvm-tools; git config --global --add safe.directory /source;
+          env PATH="/opt/node/bin:$PATH" make test-long'
       - if: failure()
         uses: actions/upload-artifact@v7
         with:

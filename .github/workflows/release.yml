@@ -23,6 +23,9 @@ jobs:
         run: grep -qxF "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
       - run: rustup component add clippy rustfmt llvm-tools
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       # `make lint` installs actionlint with it.
       - uses: mamba-org/setup-micromamba@v3
       - run: .ci/run

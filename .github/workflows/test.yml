@@ -33,6 +33,9 @@ jobs:
           restore-keys: rocksdb-
       - run: rustup component add clippy rustfmt
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       # `make lint` installs actionlint with it.
       - uses: mamba-org/setup-micromamba@v3
       - run: .ci/run

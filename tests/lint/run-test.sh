@@ -4,7 +4,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-cp -r --parents tests/lint tests/install-packages.sh storage/build-env.sh Cargo.toml \
+cp -r --parents tests/lint tests/{check-node,install-packages}.sh storage/build-env.sh Cargo.toml \
   tests/fuzz/run.sh ops/console .gitignore docs/reference/openapi.json "$work"
 sed -i -n '\,^tests/fuzz/run.sh$,p' "$work/tests/lint/exempt.txt"
 cd "$work"

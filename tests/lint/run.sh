@@ -49,9 +49,9 @@ check_python() {
 
 check_javascript() {
   local tools
+  tests/check-node.sh "$lint"
   tools=$(folder_for "$lint/package-lock.json" "$lint/eslint.config.mjs")
   if [ ! -e "$tools/installed" ]; then
-    command -v npm >/dev/null || tests/install-packages.sh node
     mkdir -p "$tools"
     # The configuration imports packages, so it must be beside them.
     cp "$lint"/{package.json,package-lock.json,eslint.config.mjs} "$tools"
@@ -64,7 +64,7 @@ check_javascript() {
     "$CONSOLE"/{files,types}
   check openapi-typescript "$tools/node_modules/.bin/openapi-typescript" docs/reference/openapi.json \
     --default-non-nullable=false --output "$CONSOLE/types/openapi.d.ts" >/dev/null
-  check tsc "$tools/node_modules/.bin/tsc" --project "$CONSOLE"
+  check tsc "$tools/node_modules/type-checker/bin/tsc" --project "$CONSOLE"
 }
 
 check_workflows() {

@@ -252,7 +252,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "browser",
         about: "every console screen and the main tasks, in Chromium (CONSOLE_PICTURES)",
         steps: &[Script("browser", "tests/console/run.sh -m gate")],
-        packages: &["console", "node"],
+        packages: &["console"],
         needs_root: false,
         // The load of other parts can cost a cluster its quorum, and it then refuses changes.
         alone: true,
@@ -262,7 +262,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "sso",
         about: "single sign-on at a real OpenID Connect provider",
         steps: &[Script("sso", "tests/single-sign-on/run.sh")],
-        packages: &["node"],
+        packages: &[],
         needs_root: false,
         ..SYSTEM
     },
@@ -535,7 +535,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "browser",
         about: "all tests of the console in Chromium (CONSOLE_PICTURES)",
         steps: &[Script("browser", "tests/console/run.sh")],
-        packages: &["console", "node"],
+        packages: &["console"],
         profile: "dev",
         ..LONG
     },
@@ -544,7 +544,7 @@ pub(crate) const PARTS: &[Part] = &[
         about: "accessibility and layout of every console screen in three states (CONSOLE_PICTURES)",
         setup: "export LEASEHOLD_LONG=1",
         steps: &[Script("screens", "tests/console/run.sh test_screens.py")],
-        packages: &["console", "node"],
+        packages: &["console"],
         profile: "dev",
         ..LONG
     },

@@ -15,7 +15,7 @@ const KINDS = /** @type {const} */ ({
   gap: { element: "span", sign: "", tone: "neutral" },
 });
 
-/** @typedef {{kind: keyof KINDS, text: string, line?: number}} DiffRow */
+/** @typedef {{kind: keyof typeof KINDS, text: string, line?: number}} DiffRow */
 
 /**
  * @param {DiffRow["kind"]} kind

@@ -24,7 +24,7 @@ const PATHS = {
   alert: "M10 3 2 17h16zM10 8.5V12M10 14.5v.1",
 };
 
-/** @typedef {keyof PATHS} IconName */
+/** @typedef {keyof typeof PATHS} IconName */
 
 /**
  * Icons are decorative, so a control also needs text or a label.

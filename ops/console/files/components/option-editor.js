@@ -7,7 +7,7 @@ import { optionHint, optionText, parseOption } from "../lib/option-values.js";
 import { fieldGrid, inputField } from "./form.js";
 import { whenLoaded } from "./states.js";
 
-/** @typedef {keyof OPTION_FAMILIES} Family */
+/** @typedef {keyof typeof OPTION_FAMILIES} Family */
 /** @typedef {Record<string, unknown>} Options values by option name */
 
 export const OPTION_FAMILIES = /** @type {const} */ ({

@@ -2,11 +2,11 @@
 
 const DEFAULTS = { theme: "light dark", zone: "local" };
 
-/** @param {keyof DEFAULTS} name */
+/** @param {keyof typeof DEFAULTS} name */
 export const preference = (name) => localStorage.getItem(name) ?? DEFAULTS[name];
 
 /**
- * @param {keyof DEFAULTS} name
+ * @param {keyof typeof DEFAULTS} name
  * @param {string} value
  */
 export function setPreference(name, value) {

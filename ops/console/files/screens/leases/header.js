@@ -4,7 +4,7 @@ import { href } from "../../lib/location.js";
 const TABS = { leases: "All leases", unserved: "Unserved clients" };
 
 /**
- * @param {keyof TABS} current
+ * @param {keyof typeof TABS} current
  * @param {Child} [subtitle]
  */
 export function leasesHeader(current, subtitle) {

@@ -9,7 +9,7 @@ import { withIpv6 } from "./host.js";
 import { SETTINGS, isUnset, withText } from "./settings.js";
 
 /** @import { Host } from "./host.js" */
-/** @typedef {keyof SETTINGS} Key */
+/** @typedef {keyof typeof SETTINGS} Key */
 
 /** @satisfies {Record<string, Key[]>} */
 const GROUPS = {
