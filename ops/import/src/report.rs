@@ -103,7 +103,7 @@ impl ImportReport {
 const HEADINGS: [(Weight, &str); 3] = [
     (
         Weight::Missing,
-        "NOT CARRIED OVER. Clients may be served differently until you have done what stands here.",
+        "NOT CARRIED OVER. Clients may be served differently until you resolve these items.",
     ),
     (Weight::Changed, "CARRIED OVER WITH A DIFFERENCE. Check that it is what you want."),
     (Weight::Unneeded, "NOT NEEDED ANY MORE. Nothing has to be done."),
