@@ -33,7 +33,7 @@ pub const AWAY_HEADER: &str = "Leasehold-Away";
 )]
 #[serde(rename_all = "lowercase")]
 pub enum Permission {
-    /// Can read everything except secrets.
+    /// Can read everything except secrets, backups, access settings and the audit log.
     Read,
     /// Has all `read` permissions, and can change host reservations, release leases, drain servers
     /// and transfer leadership.
