@@ -150,7 +150,13 @@ impl World {
 
     /// The most by which the wall clocks of this run can change an age.
     fn clock_error_millis(&self) -> u64 {
-        if self.clocks == Clocks::Right { 0 } else { AHEAD_MILLIS_MAX }
+        match self.clocks {
+            Clocks::Right => 0,
+            Clocks::Skewed => AHEAD_MILLIS_MAX,
+            // A step at the granting server moves the stored time, and one at the answering server
+            // or its leader moves the present. The two errors add up [AV-T4].
+            Clocks::Stepped => 2 * AHEAD_MILLIS_MAX,
+        }
     }
 
     // proves [AV-T4]
