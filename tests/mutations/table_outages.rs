@@ -93,4 +93,12 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
             "a_record_whose_replacement_is_lost",
         ]),
     },
+    Mutation {
+        name: "SecondEndHasNoTime",
+        breaks: "AV-I6: a renewal that an isolated server has reported stays newer than its release",
+        file: "replication/ledger/src/apply/merge.rs",
+        text: "OVERTAKEN_END_CLTT_SINCE: Version = Version(9)",
+        by: "OVERTAKEN_END_CLTT_SINCE: Version = Version(99)",
+        noticed: Noticed::Test(&["--package", "replication-ledger", "ended_twice"]),
+    },
 ];

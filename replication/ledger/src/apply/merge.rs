@@ -22,6 +22,9 @@ use std::ops::RangeInclusive;
 /// The version from which a transaction's time includes the time for which its member was off.
 const TRUE_CLTT_SINCE: Version = Version(8);
 
+/// The version from which a merged release or decline updates the time of a lease that has ended.
+const OVERTAKEN_END_CLTT_SINCE: Version = Version(9);
+
 /// The plausible delays of a merge. A shorter one is noise, and a longer one is a wrong clock.
 const TRANSIT_MILLIS: RangeInclusive<i64> = 1_000..=60_000;
 
@@ -304,11 +307,11 @@ impl<T: LedgerTable> Applying<'_, T> {
         let record = &arrived.record;
         let known = self.table.binding(record.address);
         if known.map_or(0, |binding| binding.changed_index) != record.base_index {
-            return self.overtaken(&arrived);
+            return self.overtaken_end(&arrived);
         }
         // [AV-Q13] A client cannot give up what an earlier identity may still use.
         if transfer::earlier_identity_until(self.table, record.address).is_some() {
-            return self.overtaken(&arrived);
+            return self.overtaken_end(&arrived);
         }
         let before = match known {
             Some(binding)
@@ -317,10 +320,10 @@ impl<T: LedgerTable> Applying<'_, T> {
                 Some(binding.clone())
             }
             Some(binding) if binding.state != BindingState::Free => {
-                return self.overtaken(&arrived);
+                return self.overtaken_end(&arrived);
             }
             _ if matches!(self.meeting(&arrived), Meeting::Free) => None,
-            _ => return self.overtaken(&arrived),
+            _ => return self.overtaken_end(&arrived),
         };
         let (event, why) = match record.kind {
             JournalKind::Decline => (BindingEvent::Decline, LeaseEnd::Declined),
@@ -368,6 +371,30 @@ impl<T: LedgerTable> Applying<'_, T> {
         self.end_names(address);
         self.close_conflict(address);
         Merged::Ended
+    }
+
+    /// Merges a release or decline that ends nothing. If the client's lease has already ended, the
+    /// record still counts as its last transaction.
+    // [AV-I6] The member may have reported a renewal that is newer than the committed end, and that
+    // this record has replaced in its journal. That report must not stay the newest.
+    fn overtaken_end(&mut self, arrived: &Arrived) -> Merged {
+        let merged = self.overtaken(arrived);
+        let Arrived { record, cltt, .. } = arrived;
+        let is_outdated = |known: &Binding| {
+            !matches!(known.state, BindingState::Active | BindingState::Free)
+                && record.claim().continues(known)
+                && known.cltt < *cltt
+        };
+        if self.table.globals().version >= OVERTAKEN_END_CLTT_SINCE
+            && self.table.binding(record.address).is_some_and(is_outdated)
+        {
+            let index = self.index;
+            self.table.amend(record.address, |binding| {
+                binding.cltt = *cltt;
+                binding.changed_index = index;
+            });
+        }
+        merged
     }
 
     fn keep_conflict(&mut self, arrived: &Arrived, is_of_transfer: bool) {

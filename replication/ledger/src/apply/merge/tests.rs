@@ -7,6 +7,7 @@ use crate::{
 };
 use std::net::Ipv4Addr;
 
+mod ended_twice;
 mod holdings;
 mod hostnames;
 
