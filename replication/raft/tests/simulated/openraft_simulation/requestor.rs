@@ -148,8 +148,13 @@ impl World {
         self.oracle.fail(why);
     }
 
-    /// The most by which the wall clocks of this run can change an age.
+    /// The most by which the wall clocks of this run can move the stored time of a transaction.
     fn clock_error_millis(&self) -> u64 {
+        if self.clocks == Clocks::Right { 0 } else { AHEAD_MILLIS_MAX }
+    }
+
+    /// The most by which they can change an age.
+    fn age_error_millis(&self) -> u64 {
         match self.clocks {
             Clocks::Right => 0,
             Clocks::Skewed => AHEAD_MILLIS_MAX,
@@ -171,7 +176,7 @@ impl World {
         if is_within(TOLERANCE_MILLIS) {
             return self.oracle.count(|counts| counts.queries.ages += 1);
         }
-        let is_by_clock = is_within(TOLERANCE_MILLIS + self.clock_error_millis());
+        let is_by_clock = is_within(TOLERANCE_MILLIS + self.age_error_millis());
         let newest = self.oracle.find_transaction(|known| describes(report, known));
         let why = format!("{} reports a wrong age: {report:?}, but {newest:?}", server.id);
         self.wrong(report.lease, why, is_by_clock.then_some(Excuse::AgeByWrongClock));
