@@ -161,6 +161,22 @@ mod tests {
 
     // proves [AV-T4]
     #[test]
+    fn a_step_during_a_restart_adds_to_ages_for_30_seconds() {
+        let (mut meter, mut skew) = (SkewMeter::default(), Skew { millis: 0, boot_id: 1 });
+        let mut error_after = |seconds: u64| {
+            let boot = BootTime(seconds as i64 * 1000);
+            let lease = Timestamp::from_seconds(1_000 + seconds);
+            let own_wall = lease.plus_seconds(3);
+            let sample = SkewSample { boot_id: 1, boot, own_wall, lease, offset_millis: 0 };
+            skew = meter.measure(Some(skew), sample);
+            let clock = ClusterClock::new(0, Some(skew), 1, lease);
+            clock.present(lease, own_wall).wall.millis_since(lease)
+        };
+        assert_eq!([0, 30, 31].map(&mut error_after), [3_000, 3_000, 0]);
+    }
+
+    // proves [AV-T4]
+    #[test]
     fn a_delay_after_a_pause_is_no_step() {
         let sample = |own_wall, lease| SkewSample {
             boot_id: 1,
