@@ -101,4 +101,12 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         by: "OVERTAKEN_END_CLTT_SINCE: Version = Version(99)",
         noticed: Noticed::Test(&["--package", "replication-ledger", "ended_twice"]),
     },
+    Mutation {
+        name: "StreamGoesBack",
+        breaks: "A-18: a returning server sends old changes again until its journal is merged",
+        file: "server/rules/src/leasequery/tcp/active.rs",
+        text: "= view.change_position(binding);",
+        by: "= (binding.changed_index, binding.address);",
+        noticed: Noticed::Story("RemovedIsolated"),
+    },
 ];

@@ -93,6 +93,12 @@ pub trait LedgerView {
     fn bindings_changed_after(&self, after: (u64, LeaseKey))
     -> impl Iterator<Item = &Binding> + '_;
 
+    /// The place of a record in that order, from which a reader continues. A journal record takes
+    /// the place of the committed record that it hides, which may have changed after it was made.
+    fn change_position(&self, binding: &Binding) -> (u64, LeaseKey) {
+        (binding.changed_index, binding.address)
+    }
+
     /// The records in order of address, beginning at `first`.
     fn bindings_from(&self, first: LeaseKey) -> impl Iterator<Item = &Binding> + '_;
 

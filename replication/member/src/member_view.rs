@@ -173,6 +173,10 @@ impl<V: LedgerView> LedgerView for MemberView<'_, V> {
         records!(self, bindings_changed_after(after))
     }
 
+    fn change_position(&self, binding: &Binding) -> (u64, LeaseKey) {
+        ask!(self, change_position(binding))
+    }
+
     fn bindings_from(&self, first: LeaseKey) -> impl Iterator<Item = &Binding> + '_ {
         records!(self, bindings_from(first))
     }

@@ -110,6 +110,11 @@ impl Followed {
         let (node, now, mut records) = (&world.nodes[me], world.now, Vec::new());
         let mut stream = self.stream.take().unwrap_or_else(|| self.connect::<F>(node, now));
         let (octets, is_open) = stream.connection.read(node, now);
+        // proves
+        if is_open && !stream.connection.read(node, now).0.is_empty() {
+            world.fail(format!("member {me} repeats changes in its active leasequery"));
+            return records;
+        }
         let mut steps = Vec::new();
         let replies = decode_stream::<F>(&octets, &mut stream.clock, node, now);
         if stream.clock.has_shifted() {

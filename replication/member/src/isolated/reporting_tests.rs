@@ -126,3 +126,22 @@ fn an_unapplied_lease_after_an_outage_of_the_log_is_newer_than_the_journal() {
     let view = gate.view(&member.table);
     assert_eq!(view.for_queries().binding(ip(1)).map(|newest| newest.promised_by), Some(B));
 }
+
+// proves
+#[test]
+fn a_reader_of_changes_gets_each_address_once_while_the_journal_hides_newer_entries() {
+    let mut member = IsolatedMember::new(&[], vec![]);
+    for address in [1, 3, 4] {
+        member.promise(&bind(address, address), 20);
+    }
+    for address in [3, 1] {
+        let command = Command::Bind(Box::new(bind(address, address)));
+        commit(&mut member.table, batch(10 - u64::from(address), A, vec![command]));
+    }
+    let (view, mut after) = (member.view(), (0, LeaseKey::FIRST));
+    let one_by_one = std::iter::from_fn(|| {
+        after = view.change_position(view.bindings_changed_after(after).next()?);
+        Some(after.1)
+    });
+    assert_eq!(Vec::from_iter(one_by_one.take(10)), [4, 2, 5, 3, 1].map(ip));
+}

@@ -238,13 +238,20 @@ impl<V: LedgerView> LedgerView for JournalView<'_, V> {
         &self,
         after: (u64, LeaseKey),
     ) -> impl Iterator<Item = &Binding> + '_ {
-        // A journal record has no log index of its own. It keeps the index of the binding that it
-        // changed, or 0 if there was none.
+        // A journal record has no log index of its own. It is listed in place of the applied
+        // binding, or with index 0 if there is none.
         let (index, last) = after;
         let new = (index == 0).then(|| self.new_addresses(last)).into_iter().flatten();
-        let new = new.filter(move |it| *it != last).filter_map(|address| self.journaled(address));
+        let is_new =
+            move |address: &LeaseKey| *address != last && self.applied.binding(*address).is_none();
+        let new = new.filter(is_new).filter_map(|address| self.journaled(address));
         let applied = self.applied.bindings_changed_after(after);
         new.chain(applied.map(|binding| self.journaled(binding.address).unwrap_or(binding)))
+    }
+
+    fn change_position(&self, binding: &Binding) -> (u64, LeaseKey) {
+        let applied = self.applied.binding(binding.address);
+        (applied.map_or(0, |applied| applied.changed_index), binding.address)
     }
 
     fn bindings_from(&self, first: LeaseKey) -> impl Iterator<Item = &Binding> + '_ {

@@ -113,7 +113,7 @@ impl Sweep {
             if is_held || lease.changed_index > usage.index {
                 self.mark(lease, view);
             }
-            self.last_lease = Some((lease.changed_index, lease.address));
+            self.last_lease = Some(view.change_position(lease));
         }
         leases.next().is_none()
     }

@@ -127,15 +127,15 @@ impl ActiveQuery {
         let gaps = self.follower.gaps((view, now)).permanent();
         let (mut looked_at, mut sent) = (0, 0);
         for binding in view.bindings_changed_after(self.after) {
-            if self.catch_up.as_ref().is_some_and(|catch_up| binding.changed_index > catch_up.until)
-            {
+            let (index, address) = view.change_position(binding);
+            if self.catch_up.as_ref().is_some_and(|catch_up| index > catch_up.until) {
                 self.finish_catch_up((view, now), uptime, out);
             }
             if looked_at == STEP_LEN || out.len() >= len_max {
                 return (true, sent);
             }
             looked_at += 1;
-            self.after = (binding.changed_index, binding.address);
+            self.after = (index, address);
             let written = self.report(out, (view, now), &context, gaps, binding);
             if written > 0 {
                 self.last_sent_at = uptime;
