@@ -47,7 +47,9 @@ pub fn wait_of(view: &impl LedgerView, address: LeaseKey) -> Option<Wait> {
     let binding = view.binding(address).filter(|binding| binding.state != BindingState::Free);
     let Some(binding) = binding else { return wait_of_unassigned(view, address) };
     let unseen = unseen(globals, globals.spaces.is_ipv6(address.vpn));
-    let (until, runs) = (binding.until, binding.until > globals.log_time.at);
+    // The log's time stands still at an isolated member, so an end in its journal is later.
+    let now = globals.log_time.at.max(binding.state_since.log_time());
+    let (until, runs) = (binding.until, binding.until > now);
     match binding.state {
         BindingState::Active if promised_in_this_epoch(globals, binding) => None,
         BindingState::Active => unseen.filter(|_| renews_only_its_own(globals, address.vpn)),

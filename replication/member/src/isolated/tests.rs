@@ -149,7 +149,7 @@ impl IsolatedMember {
         record
     }
 
-    fn view(&self) -> MemberView<'_, ReferenceTable> {
+    pub(super) fn view(&self) -> MemberView<'_, ReferenceTable> {
         MemberView::new(&self.table, &self.journal, A, Some(&self.isolated))
     }
 }
@@ -575,4 +575,11 @@ fn a_record_remembers_that_its_client_has_restarted() {
         let record = member.promise(&Bind { is_renewal, ..bind(1, 1) }, seconds);
         assert_eq!(record.first.and_then(|first| first.has_restarted), Some(has_restarted));
     }
+}
+
+#[test]
+fn a_release_in_the_journal_is_no_hold_down() {
+    let mut member = IsolatedMember::new(&[], vec![]);
+    member.end(ip(1), 1, 10).expect("client 1 has the lease");
+    assert_eq!(replication_ledger::wait_of(&member.view(), ip(1)), None);
 }
