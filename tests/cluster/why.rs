@@ -89,6 +89,7 @@ fn the_reasons_for_silence_are_told_apart() -> Result<()> {
     check(4, 3, "no_subnet")?;
     let unknown = member.succeed(&["why", "--mac", "02:ff:ff:ff:ff:ff"])?;
     ensure!(unknown.starts_with("No message from this client has been recorded"), "{unknown}");
+    ensure!(unknown.contains("An overloaded server does not record all messages"), "{unknown}");
     Ok(())
 }
 

@@ -17,6 +17,10 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::io::{self, Write};
 
+/// Follows every statement that nothing was recorded.
+const OVERLOAD_NOTE: &str = "An overloaded server does not record all messages that it defers or \
+                             drops; `leasehold status` warns of such drops.";
+
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
     #[command(flatten)]
@@ -207,7 +211,7 @@ fn nothing_received<E: Explained>(
         let servers = since.join(" and ");
         return writeln!(
             out,
-            "No {} from an unserved client has been recorded by {servers}.",
+            "No {} from an unserved client has been recorded by {servers}. {OVERLOAD_NOTE}",
             E::MESSAGE
         );
     }
@@ -216,7 +220,7 @@ fn nothing_received<E: Explained>(
             out,
             "No {} that concerns {ip} has been recorded by {}. If it is a relay agent's address, no \
              client behind it is known to be unserved. To diagnose a client that has no address, \
-             specify its MAC address.",
+             specify its MAC address. {OVERLOAD_NOTE}",
             E::MESSAGE,
             since.join(" and ")
         );
@@ -225,7 +229,8 @@ fn nothing_received<E: Explained>(
         out,
         "No {} from this client has been recorded by {}. Either the client has not sent any \
          recently, or its messages are not arriving: check the client and its network connection, \
-         then check that the relay agent forwards to all servers (`tcpdump port {}`).",
+         then check that the relay agent forwards to all servers (`tcpdump port {}`). \
+         {OVERLOAD_NOTE}",
         E::MESSAGE,
         since.join(" and "),
         E::PORT
