@@ -196,11 +196,14 @@ impl Bootstrap {
         match config::change(api, first).await {
             // Another server was faster.
             Ok(_) | Err(ApiError::NoBase { .. } | ApiError::OtherBase { .. }) => Ok(true),
-            Err(error) => Err(format!(
-                "cannot apply {name} (`bootstrap.network`; validate the file with `leasehold \
-                 config check`): {}",
-                chain(&error).replace('\n', "; ")
-            )),
+            Err(error) => {
+                let hint = match error {
+                    ApiError::Invalid(_) => "; validate the file with `leasehold config check`",
+                    _ => "",
+                };
+                let reason = chain(&error).replace('\n', "; ");
+                Err(format!("cannot apply {name} (`bootstrap.network`{hint}): {reason}"))
+            }
         }
     }
 
