@@ -195,7 +195,24 @@ impl Stage {
             let mut routers = self.routers.iter();
             routers.try_for_each(|routers| routers.served(by.filter(|id| !defers(id))))
         })
+        .with_context(|| format!("ACKs meanwhile: {seen:?}\n{}", self.traffic()))
         .with_context(|| self.cluster.last_words())
+    }
+
+    /// Returns the status and the DHCP counters of each running member, to explain missing ACKs.
+    fn traffic(&self) -> String {
+        let describe = |member: &MemberProcess| {
+            let (_, metrics) = member.get("/metrics").ok()?;
+            let is_counted = |line: &&str| {
+                line.starts_with("leasehold_dhcp")
+                    && !line.contains("_bucket")
+                    && !line.ends_with(" 0")
+            };
+            let counters = Vec::from_iter(metrics.lines().filter(is_counted)).join("\n");
+            let status = member.command(&["status"]).ok()?.stdout;
+            Some(format!("{}: {}{counters}\n", member.name, String::from_utf8_lossy(&status)))
+        };
+        self.cluster.members.iter().filter_map(describe).collect()
     }
 
     /// The member (its id) to hit: the one that leads, or a server that does not.
