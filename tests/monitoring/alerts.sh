@@ -352,15 +352,23 @@ stage_no_quorum() {
   over
 }
 
-stage_one_way() {
+# one_way LEADER ALERT...: server2 refuses the connections of server1, while this member leads
+one_way() {
+  admin server1 cluster transfer --to "$(number "$1")" --yes
   inside server2 nft -f - <<'RULES'
 table ip monitoring {
   chain in { type filter hook input priority 0; ip saddr 192.0.2.1 tcp dport 6747 reject with tcp reset; }
 }
 RULES
-  fires "server1 cannot connect to server2, but server2 to server1" LeaseholdOneWayContact
+  fires "$1 leads, and server1 cannot connect to server2, but server2 to server1" "${@:2}"
   mend server2
   over
+}
+
+stage_one_way() {
+  # A server that cannot connect to the leader cannot commit leases.
+  one_way server2 LeaseholdOneWayContact LeaseholdIsolated
+  one_way witness LeaseholdOneWayContact
 }
 
 stage_clock() {
