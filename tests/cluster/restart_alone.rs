@@ -7,7 +7,7 @@ use anyhow::{Context, Result, ensure};
 use tests::client::Client;
 use tests::cluster::Cluster;
 use tests::member::MemberProcess;
-use tests::packet::kind;
+use tests::packet::{kind, option};
 use tests::wait::{self, TIMEOUT};
 
 /// Waits until the member has stored how far the log is committed. It does that with its next
@@ -93,6 +93,53 @@ fn the_only_server_that_boots_after_a_long_power_failure_serves_old_and_new_clie
     Ok(())
 }
 
+/// If both servers start like this, it is as if a firewall were between their peer ports.
+fn start_at_another_peer_port(member: &mut MemberProcess) -> Result<()> {
+    let (old, text) = (member.addresses.peer, std::fs::read_to_string(member.config_path())?);
+    let new = tests::member::free_tcp_port(*old.ip())?;
+    let text = text.replace(&format!("listen = \"{old}\""), &format!("listen = \"{new}\""));
+    std::fs::write(member.config_path(), text)?;
+    member.start()
+}
+
+// proves [AV-I7]
+#[test]
+fn requests_for_the_offers_of_a_failed_partner_do_not_suspend_allocations() -> Result<()> {
+    let mut cluster = pair_with_short_authority()?;
+    let relay = cluster.relay(1, 1)?;
+    let partner = cluster.members[0].addresses.dhcp.ip().octets();
+    let request_offers_of_partner = || {
+        (1..=3).try_for_each(|number| {
+            let request = Client::new(number.into())
+                .message(kind::REQUEST)
+                .with(option::SERVER_ID, partner)
+                .with(option::REQUESTED_ADDRESS, [198, 18, 0, 10 + number]);
+            relay.send(&request).map(drop)
+        })
+    };
+    let suspects =
+        |member: &MemberProcess| member.metric("leasehold_partner_may_serve", &[]).ok()?;
+    cluster.members.iter().try_for_each(stores_what_is_committed)?;
+    cluster.members.iter_mut().try_for_each(MemberProcess::kill)?;
+    start_at_another_peer_port(&mut cluster.members[1])?;
+    wait::until("the sign", TIMEOUT, || {
+        request_offers_of_partner().ok()?;
+        (suspects(&cluster.members[1]) == Some(1.0)).then_some(())
+    })?;
+
+    start_at_another_peer_port(&mut cluster.members[0])?;
+    wait::until("the confirmation", TIMEOUT, || {
+        (suspects(&cluster.members[1]) == Some(0.0)).then_some(())
+    })?;
+    cluster.members[0].kill()?;
+    // RFC 2131 section 4.1: clients retransmit after 4 s.
+    wait::hold(Duration::from_secs(4));
+    request_offers_of_partner()?;
+    Client::new(4).obtain_oddly(&relay)?;
+    ensure!(suspects(&cluster.members[1]) == Some(0.0));
+    Ok(())
+}
+
 // proves [AV-I7]
 #[test]
 fn a_lost_server_that_reaches_only_the_dhcp_port_of_the_survivor_stays_silent() -> Result<()> {
@@ -100,14 +147,9 @@ fn a_lost_server_that_reaches_only_the_dhcp_port_of_the_survivor_stays_silent() 
     cluster.members.iter().try_for_each(stores_what_is_committed)?;
     cluster.members[1].kill()?;
     wait::success(|| cluster.members[0].succeed(&["cluster", "partner-down", "--yes"]).map(drop))?;
-    // Both move to other peer ports, as if a firewall were between them.
     cluster.members[0].stop()?;
     for member in &mut cluster.members {
-        let (old, text) = (member.addresses.peer, std::fs::read_to_string(member.config_path())?);
-        let new = tests::member::free_tcp_port(*old.ip())?;
-        let text = text.replace(&format!("listen = \"{old}\""), &format!("listen = \"{new}\""));
-        std::fs::write(member.config_path(), text)?;
-        member.start()?;
+        start_at_another_peer_port(member)?;
         wait::until("the survivor", TIMEOUT, || {
             (member.id == 2 || member.is_ready()).then_some(())
         })?;

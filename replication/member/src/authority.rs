@@ -206,6 +206,10 @@ impl Authority {
         }
     }
 
+    pub(crate) fn run(&self) -> u128 {
+        self.run
+    }
+
     /// The send time for a report that is sent now.
     pub fn send_time(&self, now: BootTime) -> SendTime {
         SendTime { run: self.run, at: now }

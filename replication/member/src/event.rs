@@ -76,7 +76,10 @@ pub enum Observation {
     /// The partner may serve without this member.
     Sign(Sign),
     /// The partner's DHCP address says that both are still a pair.
-    Paired,
+    Paired {
+        /// The value of [`Member::run`](crate::Member::run) before the question was sent.
+        run: u128,
+    },
     /// A client message has arrived while this member answers none.
     Client,
     /// Whether this member cannot serve some clients that another server can.

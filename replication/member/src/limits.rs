@@ -22,7 +22,7 @@ pub const LOOK_MILLIS: i64 = 2_000;
 /// After a start or a pause without contact, a server answers no client for this long after the first
 /// one. That is enough to reach the other members, and over before a DHCPv4 client retransmits.
 pub const FIRST_CLIENT_MILLIS: i64 = 2_800;
-/// The word of a partner that both are still a pair explains signs for this long.
+/// After the partner has confirmed the pair, refusals at its peer port are no sign for this long.
 pub const PAIRED_MILLIS: i64 = 3_000;
 /// A server asks for this long for an address of a pool in which it has found none for a client.
 pub const STARVED_MILLIS: i64 = 1_500;

@@ -46,25 +46,31 @@ pub(crate) struct Lookout {
     sign: Option<Sign>,
     /// When the partner last said that both are still a pair.
     paired_at: Option<BootTime>,
+    /// The partner has confirmed the pair at one of its ports.
+    has_met_partner: bool,
     /// When the first client was heard.
     client_at: Option<BootTime>,
 }
 
 impl Lookout {
     pub(crate) fn new(now: BootTime) -> Lookout {
-        Lookout { since: now, sign: None, paired_at: None, client_at: None }
+        Lookout { since: now, sign: None, paired_at: None, has_met_partner: false, client_at: None }
     }
 
     /// Begins to look again. A sign from before the pause stays.
     pub(crate) fn paused(&mut self, now: BootTime) {
-        (self.since, self.paired_at, self.client_at) = (now, None, None);
+        *self = Lookout { sign: self.sign, ..Lookout::new(now) };
     }
 
     /// Takes in a sign. Returns true if it is the first one, or the first from the partner itself.
     pub(crate) fn saw(&mut self, sign: Sign, now: BootTime) -> bool {
         let is_paired = |at| now.millis_since(at) < limits::PAIRED_MILLIS;
-        // An isolated partner also makes offers, and its peer port may have a wrong certificate.
-        let is_explained = sign != Sign::DhcpAddress && self.paired_at.is_some_and(is_paired);
+        let is_explained = match sign {
+            Sign::DhcpAddress => false,
+            // The partner may have a wrong certificate.
+            Sign::PeerPort => self.paired_at.is_some_and(is_paired),
+            Sign::OtherServerChosen | Sign::UnknownLease => self.has_met_partner,
+        };
         let is_known =
             self.sign.is_some_and(|known| !known.is_from_client() || sign.is_from_client());
         if is_explained || is_known {
@@ -77,6 +83,19 @@ impl Lookout {
     /// Notes that the partner runs, and has not gone on without this member.
     pub(crate) fn paired(&mut self, now: BootTime) {
         (self.sign, self.paired_at) = (None, Some(now));
+        self.met_partner();
+    }
+
+    /// Ignores signs from clients until the next pause.
+    // [AV-I7] The partner had not declared this member down, and may not do so while it runs. Clients
+    // keep requesting the partner's offers long after the partner has failed.
+    pub(crate) fn met_partner(&mut self) {
+        self.has_met_partner = true;
+        self.sign.take_if(|sign| sign.is_from_client());
+    }
+
+    pub(crate) fn has_met_partner(&self) -> bool {
+        self.has_met_partner
     }
 
     pub(crate) fn heard_client(&mut self, now: BootTime) {
@@ -130,5 +149,27 @@ mod tests {
         assert!(!lookout.saw(Sign::OtherServerChosen, BootTime(91_000)), "an isolated partner");
         assert!(lookout.is_clear(BootTime(91_000)));
         assert!(lookout.saw(Sign::DhcpAddress, BootTime(91_000)));
+    }
+
+    // proves [AV-I7]
+    #[test]
+    fn a_confirmation_by_the_partner_voids_signs_from_clients_until_the_next_pause() {
+        let confirmations: [fn(&mut Lookout); 2] =
+            [Lookout::met_partner, |lookout| lookout.paired(BootTime(100))];
+        for confirm in confirmations {
+            let mut lookout = Lookout::new(BootTime(0));
+            assert!(lookout.saw(Sign::OtherServerChosen, BootTime(50)));
+            confirm(&mut lookout);
+            assert!(!lookout.saw(Sign::OtherServerChosen, BootTime(60_000)));
+            assert!(!lookout.saw(Sign::UnknownLease, BootTime(60_000)));
+            assert_eq!(lookout.sign(), None);
+
+            lookout.paused(BootTime(70_000));
+            assert!(lookout.saw(Sign::UnknownLease, BootTime(70_000)));
+            confirm(&mut lookout);
+            assert!(lookout.saw(Sign::PeerPort, BootTime(80_000)));
+            lookout.met_partner();
+            assert_eq!(lookout.sign(), Some(Sign::PeerPort), "a sign from the partner stays");
+        }
     }
 }

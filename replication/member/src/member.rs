@@ -334,7 +334,12 @@ impl Member {
                     actions.push(Action::Log(LogEvent::PartnerMayServe(sign)));
                 }
             }
-            Event::Observed(Observation::Paired) => self.lookout.paired(facts.boot),
+            Event::Observed(Observation::Paired { run }) => {
+                // [AV-T3] An answer from before a pause is outdated.
+                if run == self.run() {
+                    self.lookout.paired(facts.boot);
+                }
+            }
             Event::Observed(Observation::Client) => self.lookout.heard_client(facts.boot),
             Event::Observed(Observation::Deaf(is_deaf)) => self.needs.is_deaf = is_deaf,
             Event::Observed(Observation::Leaving) => self.needs.is_leaving = true,
@@ -351,7 +356,11 @@ impl Member {
         if let Some(leading) = &mut self.leading {
             leading.received(member, report.send_time);
         }
-        let run = self.authority.send_time(now).run;
+        let run = self.run();
+        // [AV-I7] A silent partner may be about to begin a new epoch.
+        if report.mode.serves() && report.seen.is_some_and(|seen| seen.run == run) {
+            self.lookout.met_partner();
+        }
         if let Some(at) = self.peers.received(report, run, now) {
             self.quorum.had_contact(at, now);
         }
@@ -558,6 +567,16 @@ impl Member {
     /// The sign because of which this server of a pair keeps to its authority.
     pub fn sign(&self) -> Option<Sign> {
         self.lookout.sign()
+    }
+
+    /// Identifies the time since the last start or pause.
+    pub fn run(&self) -> u128 {
+        self.authority.run()
+    }
+
+    /// True if the partner has confirmed, since the last start or pause, that both are a pair.
+    pub fn has_met_partner(&self) -> bool {
+        self.lookout.has_met_partner()
     }
 
     /// The other members, by their newest reports.

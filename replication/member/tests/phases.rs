@@ -519,13 +519,36 @@ fn after_a_restart_a_server_of_a_pair_goes_on_unless_something_forbids_it() {
 
 // proves [AV-I7]
 #[test]
+fn only_a_fresh_report_of_a_serving_partner_confirms_the_pair() {
+    let cases = [
+        (Mode::Isolated, Some(2), true),
+        (Mode::Quorum, Some(2), true),
+        (Mode::Isolated, Some(1), false),
+        (Mode::Isolated, None, false),
+        (Mode::Silent(SilentReason::Starting), Some(2), false),
+    ];
+    for (mode, seen_run, confirms) in cases {
+        let mut voter = OnlyVoter::new();
+        voter.serve();
+        // The pause begins run 2.
+        voter.now += 60_000;
+        voter.handle(Event::Tick);
+        let seen = seen_run.map(|run| SendTime { run, at: BootTime(voter.now) });
+        voter.handle(Event::Answer(Report { mode, seen, ..report(2, &[1]) }));
+        assert_eq!(voter.member.has_met_partner(), confirms, "{mode:?}, {seen_run:?}");
+    }
+}
+
+// proves [AV-I7]
+#[test]
 fn after_a_pause_the_first_client_waits_until_the_others_could_have_refused() {
     let heard = |observation| Event::Observed(observation);
     let cases = [
         (Event::Tick, 4_000, false),
         (heard(Observation::Client), 2_700, false),
         (heard(Observation::Client), 2_800, true),
-        (heard(Observation::Paired), 0, true),
+        (heard(Observation::Paired { run: 2 }), 0, true),
+        (heard(Observation::Paired { run: 1 }), 0, false),
         (Event::PeerDown(MemberId(2)), 0, true),
     ];
     for (position, (event, millis, answers)) in cases.into_iter().enumerate() {

@@ -219,6 +219,17 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         self.context.publication.load().standing.is_unconfirmed
     }
 
+    /// Identifies the time since the last start or pause.
+    pub fn run(&self) -> u128 {
+        self.context.publication.load().member.run()
+    }
+
+    /// True while signs from clients restrict this server's allocations [AV-I7].
+    pub fn heeds_client_signs(&self) -> bool {
+        let published = self.context.publication.load();
+        published.standing.is_unconfirmed && !published.member.has_met_partner()
+    }
+
     /// The sign because of which this server of a pair does not go on alone [AV-I7].
     pub fn sign(&self) -> Option<Sign> {
         self.context.publication.load().member.sign()

@@ -49,6 +49,12 @@ pub trait LeaseBackend: Send + Sync + 'static {
     /// True while this server of a pair looks for signs of its partner [AV-I7].
     fn is_unconfirmed(&self) -> bool;
 
+    /// True while signs from clients restrict this server's allocations [AV-I7].
+    fn heeds_client_signs(&self) -> bool;
+
+    /// Identifies the time since the member's last start or pause.
+    fn run(&self) -> u128;
+
     /// Tells the member what the packet path has seen. It is too slow for every message.
     fn observe(&self, observation: Observation);
 
@@ -131,6 +137,14 @@ impl<S: StateMachineStore> LeaseBackend for MemberHandle<TokioRuntime, S> {
         MemberHandle::is_unconfirmed(self)
     }
 
+    fn heeds_client_signs(&self) -> bool {
+        MemberHandle::heeds_client_signs(self)
+    }
+
+    fn run(&self) -> u128 {
+        MemberHandle::run(self)
+    }
+
     fn shared_time(&self) -> Timestamp {
         MemberHandle::shared_time(self)
     }
@@ -210,6 +224,14 @@ impl<P: LeaseBackend> LeaseBackend for Arc<P> {
 
     fn is_unconfirmed(&self) -> bool {
         self.as_ref().is_unconfirmed()
+    }
+
+    fn heeds_client_signs(&self) -> bool {
+        self.as_ref().heeds_client_signs()
+    }
+
+    fn run(&self) -> u128 {
+        self.as_ref().run()
     }
 
     fn shared_time(&self) -> Timestamp {

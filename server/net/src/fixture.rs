@@ -165,6 +165,14 @@ impl LeaseBackend for Cluster {
         false
     }
 
+    fn heeds_client_signs(&self) -> bool {
+        false
+    }
+
+    fn run(&self) -> u128 {
+        1
+    }
+
     fn observe(&self, _observation: Observation) {}
 
     fn now(&self) -> Timestamp {

@@ -29,11 +29,9 @@ pub(crate) fn watch<P: LeaseBackend>(service: &Service<P>, sockets: &AllSockets,
         let (_, question) = with_context(service, |context, _| ask_partner(nonce, context));
         let Some((query, partner)) = question else { continue };
         let Some((address, vrf)) = place_of(partner, service, sockets) else { continue };
+        let run = service.backend.run();
         match ask(query, address, vrf) {
-            Ok(Some(PairWord::Paired)) => {
-                with_context(service, |context, offers| offers.doubts.explain(context.now));
-                service.backend.observe(Observation::Paired);
-            }
+            Ok(Some(PairWord::Paired)) => service.backend.observe(Observation::Paired { run }),
             Ok(Some(PairWord::WentOn)) => {
                 service.backend.observe(Observation::Sign(Sign::DhcpAddress));
             }

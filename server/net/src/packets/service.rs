@@ -253,9 +253,7 @@ pub(crate) fn with_batch_context<P: LeaseBackend, R>(
             findings,
         };
         let mut offers = service.offers.lock();
-        if !is_unconfirmed {
-            offers.doubts.clear();
-        }
+        offers.doubts.set_heeded(service.backend.heeds_client_signs());
         let result = body(&context, &mut offers);
         // Under overload the next batch follows at once, and must not starve a waiting thread.
         MutexGuard::unlock_fair(offers);

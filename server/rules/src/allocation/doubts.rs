@@ -4,8 +4,7 @@
 //! address that it names, signs from several lines suspend new allocations, and leases are always
 //! renewed [AV-I7].
 
-use replication_ledger::{LeaseKey, Line, Timestamp};
-use replication_member::limits::PAIRED_MILLIS;
+use replication_ledger::{LeaseKey, Line};
 use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
@@ -20,8 +19,8 @@ pub struct Doubts {
     barred: BTreeSet<LeaseKey>,
     /// Hashes of the lines that have given a sign.
     lines: BTreeSet<u64>,
-    /// Until then, the partner is known to be isolated too, which explains the signs.
-    explained_until: Timestamp,
+    /// The member ignores signs from clients.
+    are_ignored: bool,
 }
 
 impl Doubts {
@@ -30,9 +29,8 @@ impl Doubts {
         &mut self,
         named: impl IntoIterator<Item = LeaseKey>,
         (line, client): (Line<'_>, &[u8]),
-        now: Timestamp,
     ) {
-        if now < self.explained_until {
+        if self.are_ignored {
             return;
         }
         self.barred.extend(named.into_iter().take(BARRED_LEN_MAX - self.barred.len()));
@@ -44,15 +42,13 @@ impl Doubts {
         }
     }
 
-    /// Forgets all signs, because the partner has said that both are still a pair.
-    pub fn explain(&mut self, now: Timestamp) {
-        *self = Doubts { explained_until: now.plus_millis(PAIRED_MILLIS), ..Doubts::default() };
-    }
-
-    /// Forgets all signs, because this server has contact again.
-    pub fn clear(&mut self) {
-        self.barred.clear();
-        self.lines.clear();
+    /// Follows the member's decision whether signs count. If they do not, all are forgotten.
+    pub fn set_heeded(&mut self, are_heeded: bool) {
+        self.are_ignored = !are_heeded;
+        if self.are_ignored {
+            self.barred.clear();
+            self.lines.clear();
+        }
     }
 
     /// True if no client gets a free address of a pool.

@@ -20,7 +20,7 @@ pub fn sign_in<V: LedgerView>(
     let ciaddr = Some(message.header.ciaddr).filter(|it| !it.is_unspecified());
     let named = ciaddr.or_else(|| message.requested_ip_address()).map(VpnAddress::global);
     let line = Line::new(message.header.giaddr, parsed.relay.remote_id, parsed.relay.circuit_id);
-    doubts.note(named, (line, parsed.hardware.octets()), context.now);
+    doubts.note(named, (line, parsed.hardware.octets()));
     Some(sign)
 }
 

@@ -42,6 +42,6 @@ pub fn sign_in<'m, V: LedgerView>(
     let leases = leases.map(|it| Prefix6::new(it.address, it.length)).filter(|it| contradicts(*it));
     let mut keys = leases.filter_map(|lease| globals.spaces.key_of(vpn, lease)).peekable();
     keys.peek()?;
-    doubts.note(keys, (request.line(), duid), context.now);
+    doubts.note(keys, (request.line(), duid));
     Some(Sign::UnknownLease)
 }

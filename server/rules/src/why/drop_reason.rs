@@ -484,7 +484,8 @@ table! {
     "not_while_isolated": FailureIfRepeated,
         "The server cannot reach a quorum of members, so it cannot tell whether the address has \
          been reassigned. Until the quorum is restored, the server can offer the client a \
-         different address, but not the requested one.";
+         different address, but not the requested one. If `leasehold status` reports that its \
+         partner appears to be serving independently, it may offer no new addresses at all.";
     "no_authority": FailureIfRepeated,
         "The server cannot reach a quorum of members, and cannot grant any more leases on its own. \
          Start or reconnect another member.";

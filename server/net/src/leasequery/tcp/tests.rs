@@ -105,6 +105,14 @@ impl LeaseBackend for Ledger {
         false
     }
 
+    fn heeds_client_signs(&self) -> bool {
+        false
+    }
+
+    fn run(&self) -> u128 {
+        1
+    }
+
     fn observe(&self, _observation: Observation) {}
 
     fn now(&self) -> Timestamp {

@@ -265,9 +265,11 @@ fn a_sign_bars_its_address_and_signs_from_three_lines_suspend_only_new_allocatio
     assert!(matches!(seen, Seen::Dropped(DropReason::Refused(Refusal::NotWhileIsolated))));
     assert!(matches!(fixture.see(&Ask::rebinding(1, known)), Seen::Promised { .. }));
 
-    fixture.offers.doubts.explain(fixture.now);
+    fixture.offers.doubts.set_heeded(false);
     (40..50).for_each(|number| sign(&mut fixture, number, number, known));
     fixture.obtain(3);
+    fixture.offers.doubts.set_heeded(true);
+    fixture.obtain(4);
 }
 
 // proves [AV-I7]
