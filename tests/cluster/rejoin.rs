@@ -214,7 +214,8 @@ fn in_a_pair_the_advice_for_a_member_with_an_older_disk_works() -> Result<()> {
         command.map(|command| command.split(' ').collect::<Vec<_>>()).context(shown.clone())
     };
     let replace = [advised("replace")?, vec!["--yes"]].concat();
-    let said = wait::until("replacement", TIMEOUT, || partner.succeed(&replace).ok())?;
+    let said = wait::until("replacement", TIMEOUT, || partner.succeed(&replace).ok())
+        .with_context(|| cluster.last_words())?;
     let token = said.lines().last().unwrap_or_default();
     done(&member.command_with_input(&advised("rejoin")?, token)?, &["member 3 has joined"])?;
     is_back(&cluster, 3, address)

@@ -168,6 +168,8 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
             turn: self.turn,
             has_cluster,
         }));
+        // Connections depend on the published phase too: a replaced member answers nobody.
+        self.identity.set_ready();
         rest.into_iter().for_each(|action| self.carry_out(action, limit));
         self.disk_worker().go_on();
         if mode == Mode::Isolated {

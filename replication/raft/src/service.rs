@@ -32,6 +32,9 @@ type AnswerResult = Result<Bytes, String>;
 impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     /// Task: accepts connections until the member stops.
     pub(crate) async fn serve(self: Arc<Self>, mut listener: Listener) {
+        // [AV-R1] A hello is checked only once, so a wrongly accepted peer would stay connected.
+        let ready = async { Some(self.identity.ready().wait().await) };
+        self.lifecycle.unless_stopped::<RT, _>(ready).await;
         while let Some(connection) =
             self.lifecycle.unless_stopped::<RT, _>(listener.connections.recv()).await
         {

@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use storage::{LogStore, StorageError, encoding};
-use tokio::sync::oneshot;
+use tokio::sync::{SetOnce, oneshot};
 
 /// Mark: the id of the member to which this data directory belongs.
 pub(crate) const MEMBER: &str = "member";
@@ -55,6 +55,8 @@ pub(crate) struct Identity {
     settled: RwLock<Option<Settled>>,
     /// The sessions that rolled-back members have claimed. The ledger has them after their return.
     claimed: RwLock<BTreeMap<MemberId, Session>>,
+    /// Unset while the other members are unknown, when every check of a hello would pass.
+    ready: SetOnce<()>,
 }
 
 /// The least that the disk of another member must contain.
@@ -123,6 +125,7 @@ impl Identity {
             hears_leader,
             settled,
             claimed: RwLock::default(),
+            ready: SetOnce::new(),
         })
     }
 
@@ -217,6 +220,12 @@ impl Identity {
         if *self.others.read() != others {
             *self.others.write() = others;
         }
+    }
+
+    /// Allows connections to and from other members. Call this after [`Identity::update`].
+    pub(crate) fn set_ready(&self) {
+        // An error only means that it was set already.
+        self.ready.set(()).ok();
     }
 
     /// True if the ledger of this member marks another member as removed.
@@ -349,6 +358,10 @@ impl Identity {
 }
 
 impl Introduce for Identity {
+    fn ready(&self) -> &SetOnce<()> {
+        &self.ready
+    }
+
     fn hello(&self, lane: Lane, target: Option<MemberId>) -> Hello {
         // A stranger on the join lane learns the lineage only with a valid token.
         let lineage = if lane == Lane::Join { None } else { self.lineage() };

@@ -22,10 +22,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{SetOnce, mpsc, oneshot};
 
 /// Creates the hellos of this member, and checks those of its peers.
 pub(crate) trait Introduce: Send + Sync + 'static {
+    /// Is set once this member knows enough about its peers to check their hellos.
+    fn ready(&self) -> &SetOnce<()>;
+
     /// Returns the hello for this lane to this peer.
     fn hello(&self, lane: Lane, target: Option<MemberId>) -> Hello;
 
@@ -258,6 +261,9 @@ impl<RT: AsyncRuntime> LaneClient<RT> {
 async fn connect<RT: AsyncRuntime>(inner: Arc<Inner<RT>>, address: String) {
     let deadline = limits::CONNECT_DEADLINE + inner.patience();
     let connecting = async {
+        // [AV-R1] A restarted leader wants to replicate before the driver's first turn.
+        let ready = RT::timeout(deadline, inner.introduce.ready().wait());
+        ready.await.map_err(|_| TransportError::Timeout)?;
         let connecting = RT::timeout(deadline, inner.transport.connect(&address, inner.expected));
         let mut connection = connecting.await.map_err(|_| TransportError::Timeout)??;
         let target = match inner.expected {

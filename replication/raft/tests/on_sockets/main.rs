@@ -2,6 +2,7 @@
 
 mod drain;
 mod hostile_peer;
+mod late_driver;
 mod restore;
 #[path = "../support/mod.rs"]
 mod support;

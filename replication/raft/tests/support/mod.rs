@@ -15,8 +15,8 @@ use replication_ledger::{
 use replication_member::Mode;
 use replication_raft::transport::tcp::TcpTransport;
 use replication_raft::{
-    DiskLedger, MemberHandle, MemberOptions, MemberResources, ProductionMember, ProposeError,
-    StateMachineStore, SystemClock, TokioRuntime,
+    Clock, DiskLedger, MemberHandle, MemberOptions, MemberResources, ProductionMember,
+    ProposeError, StateMachineStore, SystemClock, TokioRuntime,
 };
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
@@ -47,13 +47,24 @@ pub fn options(id: u64, role: Role, listen: &str) -> MemberOptions {
 
 /// Starts a member with TCP, and with its data in `data_dir`.
 pub async fn start_on_disk(id: u64, role: Role, listen: &str, data_dir: &Path) -> ProductionMember {
+    start_with_clock(id, role, listen, data_dir, Arc::new(SystemClock)).await
+}
+
+/// Like [`start_on_disk`], with another clock.
+pub async fn start_with_clock(
+    id: u64,
+    role: Role,
+    listen: &str,
+    data_dir: &Path,
+    clock: Arc<dyn Clock>,
+) -> ProductionMember {
     std::fs::create_dir_all(data_dir).expect("a new folder");
     let transport = TcpTransport::open(&data_dir.join("peer.key"), MemberId(id)).expect("opens");
     let resources = MemberResources {
         log: Arc::new(open_log(&data_dir.join("log")).await),
         ledger: Arc::new(DiskLedger::open(data_dir).expect("opens")),
         transport: Arc::new(transport),
-        clock: Arc::new(SystemClock),
+        clock,
         entropy: Arc::new(SystemClock),
         has_threads: true,
     };
@@ -64,7 +75,7 @@ pub async fn start_on_disk(id: u64, role: Role, listen: &str, data_dir: &Path) -
 
 /// Opens the log. A member that has just stopped may still hold the directory, so this tries again
 /// for a while.
-async fn open_log(path: &Path) -> RocksLogStore {
+pub async fn open_log(path: &Path) -> RocksLogStore {
     let opened = Mutex::new(None);
     until::<TokioRuntime>("the log opens", || {
         *opened.lock() = RocksLogStore::open(path).ok();
