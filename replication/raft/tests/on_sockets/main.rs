@@ -8,9 +8,10 @@ mod restore;
 mod support;
 mod tcp_cluster;
 
-use replication_ledger::Role;
-use replication_raft::ProductionMember;
-use support::{configure, in_quorum, join, start_on_disk};
+use replication_ledger::{LeaseKey, Outcome, Refusal, Role};
+use replication_raft::{ProductionMember, ProposeError};
+use std::time::Instant;
+use support::{TIMEOUT, bind, configure, in_quorum, join, start_on_disk};
 use tempfile::TempDir;
 
 const LOOPBACK: &str = "127.0.0.1:0";
@@ -36,4 +37,20 @@ async fn cluster(roles: &[Role]) -> (Vec<ProductionMember>, Vec<TempDir>) {
     }
     configure(&members[0]).await;
     (members, directories)
+}
+
+/// Binds an address once the member has a quorum. Like a client, it asks again if the quorum lapses,
+/// which any election can cause.
+async fn bind_with_quorum(member: &ProductionMember, client: u32, address: LeaseKey) {
+    let start = Instant::now();
+    loop {
+        in_quorum(member).await;
+        match member.propose(bind(client, address)).await {
+            Ok(Outcome::Bound { .. }) => return,
+            // [AV-I4] A lease of an hour outlasts the authority of a server that can be outvoted.
+            Ok(Outcome::Refused(Refusal::NotWhileIsolated)) | Err(ProposeError::NoQuorum)
+                if start.elapsed() < TIMEOUT => {}
+            outcome => panic!("{outcome:?}"),
+        }
+    }
 }

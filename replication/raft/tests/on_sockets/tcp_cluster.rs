@@ -1,7 +1,7 @@
 //! Members over real sockets and real disks, in one process.
 
-use crate::LOOPBACK;
 use crate::support::*;
+use crate::{LOOPBACK, bind_with_quorum};
 use replication_ledger::{LedgerView, MemberId, Outcome, PastView, Role};
 use replication_member::Mode;
 use replication_raft::transport::tcp::TcpTransport;
@@ -56,13 +56,8 @@ async fn a_trio_commits_what_any_member_proposes_and_survives_its_leader() {
     until::<TokioRuntime>("another one leads", moved).await;
     let server = survivors.iter().find(|m| m.role() == Role::Server).expect("a server is left");
     let address = owned(server, 1)[0];
-    let done = Arc::new(AtomicUsize::new(0));
-    let count = Arc::clone(&done);
-    acked.propose(server, 9999, address, move |outcome| {
-        assert!(matches!(outcome, Ok(Outcome::Bound { .. })), "{outcome:?}");
-        count.fetch_add(1, Ordering::SeqCst);
-    });
-    until::<TokioRuntime>("the survivors commit", || done.load(Ordering::SeqCst) == 1).await;
+    bind_with_quorum(server, 9999, address).await;
+    acked.record(9999, address);
     println!("killed member {} → committed again after {:?}", position + 1, died_at.elapsed());
     for member in &survivors {
         acked.all_at(member).await;
@@ -145,9 +140,7 @@ async fn leadership_is_handed_over_and_members_leave() {
     until::<TokioRuntime>("it is out of the membership", gone).await;
     let silent = members[0].wait_for_mode(|mode| mode != Mode::Quorum, TIMEOUT).await;
     assert!(!silent.serves(), "a removed member serves nobody: {silent}");
-    let address = owned(&members[1], 1)[0];
-    let outcome = members[1].propose(bind(5, address)).await.expect("two are a quorum of two");
-    assert!(matches!(outcome, Outcome::Bound { .. }), "{outcome:?}");
+    bind_with_quorum(&members[1], 5, owned(&members[1], 1)[0]).await;
     let last = members[1].remove(MemberId(2)).await.err();
     let refused = matches!(last, Some(ReplicationError::Refused { .. }));
     assert!(refused, "the last server stays: {last:?}");
@@ -260,8 +253,7 @@ async fn a_restarted_member_has_everything_and_returns() {
     let again = start_on_disk(2, Role::Server, &address, directories[1].path()).await;
     in_quorum(&again).await;
     acked.all_at(&again).await;
-    let outcome = again.propose(bind(7777, owned(&again, 1)[0])).await;
-    assert!(matches!(outcome, Ok(Outcome::Bound { .. })), "{outcome:?}");
+    bind_with_quorum(&again, 7777, owned(&again, 1)[0]).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

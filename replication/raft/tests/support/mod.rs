@@ -188,6 +188,10 @@ impl AckedPromises {
         self.0.lock().len()
     }
 
+    pub fn record(&self, client: u32, address: LeaseKey) {
+        self.0.lock().insert(client, address);
+    }
+
     /// Proposes a bind, and records the address if the client would get it. `after` receives the
     /// outcome.
     pub fn propose<RT: AsyncRuntime, S: StateMachineStore>(
@@ -201,7 +205,7 @@ impl AckedPromises {
         let on_outcome = move |mut outcomes: Vec<Result<Outcome, ProposeError>>| {
             let outcome = outcomes.pop().expect("one outcome per command");
             if let Ok(Outcome::Bound { .. }) = outcome {
-                acked.0.lock().insert(client, address);
+                acked.record(client, address);
             }
             after(outcome);
         };
