@@ -49,11 +49,19 @@ int open64(const char *path, int flags, ...) {
   return openat64(AT_FDCWD, other ? other : path, flags, mode);
 }
 
+/* Sleeps in steps of 100 ms, so that a sync in progress ends when the disk is healed. */
+static void delay_sync(void) {
+  const int64_t step = 100000;
+  for (int64_t slept = 0, left; (left = host[1] - slept) > 0; slept += step) {
+    usleep((useconds_t)(left < step ? left : step));
+  }
+}
+
 static int sync_slowly(long call, int file) {
   struct stat before;
   int is_noted = synced >= 0 && fstat(file, &before) == 0;
   long failed = syscall(call, file);
-  if (host[1] > 0) usleep((useconds_t)host[1]);
+  delay_sync();
   if (is_noted && failed == 0) {
     uint64_t note[2] = {before.st_ino, (uint64_t)before.st_size};
     if (write(synced, note, sizeof note) != sizeof note) abort();

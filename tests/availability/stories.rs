@@ -215,9 +215,17 @@ fn hang_disks(shape: Shape, hold: Duration) -> Result<()> {
         let hung = &stage.cluster.members[id as usize - 1];
         // Each sync takes `hold`, and the gauge drops whenever one completes.
         let timeout = if took < hold { Duration::ZERO } else { deadline(5 * SECOND) };
-        wait::until("pending write older than 1 s in the metrics", timeout, || {
-            hung.metric("leasehold_disk_oldest_write_seconds", &[]).ok()?.filter(|age| *age > 1.0)
-        })?;
+        // A write gets older than `hold` only if it happens to wait for another one.
+        let least = (hold / 2).min(SECOND).as_secs_f64();
+        wait::until(
+            &format!("pending write older than {least} s in the metrics"),
+            timeout,
+            || {
+                hung.metric("leasehold_disk_oldest_write_seconds", &[])
+                    .ok()?
+                    .filter(|age| *age > least)
+            },
+        )?;
         ensure!(hung.get("/v1/cluster")?.0 == 200 && hung.get("/livez")?.0 == 200);
         hold_rest(start, hold);
         fault.heal(&stage.lab, &mut stage.cluster, id)?;
