@@ -39,6 +39,9 @@ lease() {
 }
 # Runs the server's program in the namespace `server`.
 server() { inside server /mnt/unpacked/usr/bin/leasehold "$@"; }
+# Runs a command that needs a quorum. Even a single server is isolated for 5 s or more after its log
+# has stood still for 2 s, which happens in a slow emulator [AV-D1].
+with_quorum() { within 120 server "$@"; }
 # Starts the concentrator as a new device.
 forget_subscribers() {
   systemctl stop leasehold-relay

@@ -45,7 +45,7 @@ leasehold-relay ask "$(cat tagged.address)" | grep -q "leased to"
 check "a subscriber that is released at the server is cut off within a minute"
 within 20 says "; lease table recovered"
 passes tagged
-server lease release --yes "$(cat tagged.address)" >/dev/null
+with_quorum lease release --yes "$(cat tagged.address)"
 within 60 is_refused tagged
 passes stacked
 

@@ -30,7 +30,7 @@ leasequery = { permitted = ["2001:db8:ff::20/128"] }
 END
 server serve --config member.toml >server.log 2>&1 &
 server cluster init --if-needed --wait 5m >/dev/null
-server config apply network.toml >/dev/null
+with_quorum config apply network.toml
 dpkg --install /mnt/leasehold-relay_*.deb >/dev/null
 cat >/etc/leasehold/relay.toml <<END
 relay = { servers = ["2001:db8:ff::1"] }

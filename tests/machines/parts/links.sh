@@ -28,7 +28,7 @@ apply_network() {
     printf 'options = { routers = ["10.9.%s.1"] }\n' "$number"
   done >network.toml
   echo "$1" >>network.toml
-  server config apply network.toml >/dev/null
+  with_quorum config apply network.toml
 }
 
 check "the concentrator starts on a plain link, VLANs, QinQ, a bond and a bridge"

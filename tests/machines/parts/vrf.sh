@@ -40,7 +40,7 @@ subnet = [{ prefix = "10.50.0.0/24", vpn = "blue", pools = ["10.50.0.10-10.50.0.
 END
 server serve --config vrf.toml >server.log 2>&1 &
 server cluster init --if-needed --wait 5m >/dev/null
-server config apply network.toml >/dev/null
+with_quorum config apply network.toml
 dpkg --install /mnt/leasehold-relay_*.deb >/dev/null
 cat >/etc/leasehold/relay.toml <<END
 relay = { servers = ["192.0.2.1"], address = "192.0.2.20" }
