@@ -5,7 +5,7 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
-use tests::cluster::{Cluster, NETWORK};
+use tests::cluster::{Cluster, NETWORK, status};
 use tests::load::{Background, ExchangeKind, LoadOptions, Mix, Retransmit, Summary, run};
 use tests::member::MemberProcess;
 use tests::tier::{deadline, is_long};
@@ -34,14 +34,12 @@ fn active(member: &MemberProcess) -> Option<f64> {
 }
 
 fn is_back(member: &MemberProcess) -> Option<()> {
-    // Reading metrics takes longer than this call, because the member counts a million leases for
-    // them.
-    if !member.is_ready() {
+    // Each scrape counts a million leases, which would slow down the merge. So it comes last.
+    if !member.is_ready() || status(member).ok()?["mode"] != "quorum" {
         return None;
     }
-    let quorum = member.metric("leasehold_mode", &["mode=\"quorum\""]).ok()??;
     let records = member.metric("leasehold_journal_unmerged_records", &[]).ok()??;
-    (quorum == 1.0 && records == 0.0).then_some(())
+    (records == 0.0).then_some(())
 }
 
 // proves [AV-J1]
