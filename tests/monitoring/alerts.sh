@@ -352,7 +352,7 @@ stage_no_quorum() {
   over
 }
 
-# one_way LEADER ALERT...: server2 refuses the connections of server1, while this member leads
+# one_way LEADER: server2 refuses the connections of server1, while this member leads
 one_way() {
   admin server1 cluster transfer --to "$(number "$1")" --yes
   inside server2 nft -f - <<'RULES'
@@ -360,15 +360,16 @@ table ip monitoring {
   chain in { type filter hook input priority 0; ip saddr 192.0.2.1 tcp dport 6747 reject with tcp reset; }
 }
 RULES
-  fires "$1 leads, and server1 cannot connect to server2, but server2 to server1" "${@:2}"
+  fires "$1 leads, and server1 cannot connect to server2, but server2 to server1" \
+    LeaseholdOneWayContact LeaseholdIsolated
   mend server2
   over
 }
 
 stage_one_way() {
-  # A server that cannot connect to the leader cannot commit leases.
-  one_way server2 LeaseholdOneWayContact LeaseholdIsolated
-  one_way witness LeaseholdOneWayContact
+  # A follower needs connections to and from the leader. A witness soon hands the lead to a server.
+  one_way server2
+  one_way server1
 }
 
 stage_clock() {
