@@ -171,6 +171,10 @@ class Member:
     def json(self, path):
         return json.loads(self.get(path) or "{}")
 
+    def was_isolated(self):
+        """True if it has served without a quorum. On a busy machine, that happens without a fault."""
+        return "to=isolated" in (self.folder / "log").read_text()
+
     def has_quorum(self):
         return self.json("/v1/cluster").get("mode") in ("quorum", "sole")
 

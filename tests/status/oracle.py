@@ -74,16 +74,18 @@ def disagreements(claims):
         yield "`status` says that any member can be stopped, and `can-stop` refuses"
 
 
-def wrong_reports(state, claims, clients):
+def wrong_reports(state, claims, clients, was_isolated):
     """Checks what can be checked before more clients are sent."""
     yield from disagreements(claims)
     # A request whose reply did not arrive in time may have taken an address.
-    is_exact = not any(it.name in ON_MEMBER for it in state.faults) and all(
+    is_counted = not any(it.name in ON_MEMBER for it in state.faults) and all(
         it.lease or not it.requests for it in clients.all
     )
     for link in state.links:
         for pool in link.pools:
             claimed, free = claims.available[link, pool], clients.free(link, pool)
+            # [AV-Q7] Without a quorum, each server may answer the same DHCPv6 Request with a lease of its own.
+            is_exact = is_counted and (pool.type == "ipv4" or not was_isolated)
             if claimed > free or (is_exact and claimed < free):
                 yield f"leasehold_pool_available is {claimed} for a pool of link {link.number} with {free} free: {pool}"
         for kind in link.kinds():

@@ -49,6 +49,10 @@ class Trial:
         self.clients.send(observers + [self.clients.stranger(kind) for kind in self.kinds if kind.link.known_only])
         self.record.append(f"after the faults: {summary(observers)}")
 
+    def wrong_reports(self, claims):
+        was_isolated = any(server.was_isolated() for server in self.lab.servers)
+        return oracle.wrong_reports(self.state, claims, self.clients, was_isolated)
+
     def lags(self, claims):
         """True if the claims will probably turn out wrong. This only decides whether to read them again."""
         paths = {kind: oracle.working_servers(self.state, kind) for kind in self.kinds}
@@ -58,7 +62,7 @@ class Trial:
         )
         has_failures = any(fault.name == "full disk" for fault in self.state.faults)
         return (
-            any(oracle.wrong_reports(self.state, claims, self.clients))
+            any(self.wrong_reports(claims))
             or (claims.all_served and is_refused and not has_failures)
             or (not claims.all_served and not is_refused and all(client.lease for client in self.clients.all))
             or (claims.is_safe and {self.state.stopped} in paths.values() and not has_failures)
@@ -100,14 +104,14 @@ class Trial:
         self.observe()
 
         first = self.read()
-        found = list(oracle.wrong_reports(state, first, self.clients))
+        found = list(self.wrong_reports(first))
         probes = self.probe(first, lambda kind: oracle.is_promised(state, first, kind))
         self.record.append(f"new clients: {summary(probes)}")
         found += oracle.wrong_service(state, first, probes, self.clients.all)
 
         # The new clients have changed the pools, so the stop needs a new answer.
         second = self.read()
-        found += oracle.wrong_reports(state, second, self.clients)
+        found += self.wrong_reports(second)
         if faults.Fault("hung disk", state.stopped) in state.faults:
             self.stopped.stop(HUNG_STOP_SECONDS)
         else:
