@@ -76,6 +76,7 @@ fn reservations_work_at_once_in_200_trials() -> Result<()> {
 }
 
 #[test]
+#[ignore = "test-system/load: entries of 2,000 hosts cost a busy machine its quorum"]
 fn imports_configurations_and_replaced_devices_work_at_once() -> Result<()> {
     let cluster = Cluster::start6(2, true, &network())?;
     let (at, file) = (&cluster.members[0], cluster.folder().join("input.csv"));

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# run.sh: runs `make test` with coverage counters, and reports the lines that it executes.
+# run.sh: runs the tests that need no root with coverage counters, and reports the executed lines.
 #
 # The servers that the tests start are included. The report is written even if a test fails, and the
 # exit status is that of the tests. There is no threshold.
@@ -16,7 +16,9 @@ rm -rf "$counts" "$report"
 
 status=0
 # With %m, the processes of one program share a file. With %c, they write to it continuously.
-LLVM_PROFILE_FILE=$counts/%m%c.profraw make test PARTS= TEST_PROFILE= || status=$?
+profile=$counts/%m%c.profraw
+LLVM_PROFILE_FILE=$profile make test PARTS= TEST_PROFILE= || status=$?
+LLVM_PROFILE_FILE=$profile make test-system PARTS='cluster released' TEST_PROFILE= || status=$?
 
 "$llvm/llvm-profdata" merge --sparse --output "$counts/all.profdata" "$counts"/*.profraw
 mapfile -t programs < <(

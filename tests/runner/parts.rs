@@ -89,7 +89,15 @@ const UPGRADE: Part = Part {
 };
 
 /// Tests that start servers wait most of the time. `make` lowers `TEST_CORES` if memory is short.
-const TWO_PER_CORE: &str = "--test-threads ${RUST_TEST_THREADS:-$((2 * ${TEST_CORES:-$(nproc)}))}";
+macro_rules! two_per_core {
+    ($($arguments:literal)?) => {
+        concat!($($arguments,)? " --test-threads ${RUST_TEST_THREADS:-$((2 * ${TEST_CORES:-$(nproc)}))}")
+    };
+}
+const TWO_PER_CORE: &str = two_per_core!();
+/// The modules of the suite `cluster` that take the most CPU time. They run in `make test-system`.
+const SLOW_MODULES: &str =
+    "slow='backup:: bootstrap:: damage:: lineages:: member_ids:: older_disk:: radius:: rejoin::'";
 const ONE_BY_ONE: &str = "--test-threads 1 --show-output";
 const MEASURE: &str = "export LEASEHOLD_DEADLINES=1";
 const FULL_SIZE: &str = "export LEASEHOLD_LONG=1 LEASEHOLD_DEADLINES=1";
@@ -121,19 +129,14 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "cluster",
         about: "clusters of real processes on loopback",
-        steps: &[Rust(Suite("cluster"), TWO_PER_CORE)],
+        setup: SLOW_MODULES,
+        steps: &[Rust(Suite("cluster"), two_per_core!("$(printf -- '--skip %s ' $slow)"))],
         ..QUICK
     },
     Part {
         name: "simulation",
         about: "the availability rules and openraft, in virtual time",
         steps: &[Rust(Suite("simulation"), ""), Rust(Suite("simulated"), "")],
-        ..QUICK
-    },
-    Part {
-        name: "released",
-        about: "stores, names and input files of earlier releases",
-        steps: &[Rust(Suite("released"), "")],
         ..QUICK
     },
     Part {
@@ -278,6 +281,23 @@ pub(crate) const PARTS: &[Part] = &[
         ..SYSTEM
     },
     Part {
+        name: "released",
+        about: "stores, names and input files of earlier releases",
+        steps: &[Rust(Suite("released"), TWO_PER_CORE)],
+        tier: Tier::System,
+        alone: true,
+        ..QUICK
+    },
+    Part {
+        name: "cluster",
+        about: "the slow tests of clusters on loopback: bootstrap, recovery and RADIUS",
+        setup: SLOW_MODULES,
+        steps: &[Rust(Suite("cluster"), two_per_core!("$slow"))],
+        tier: Tier::System,
+        alone: true,
+        ..QUICK
+    },
+    Part {
         name: "load",
         about: "kills and maintenance under load, on loopback",
         steps: &[
@@ -346,7 +366,7 @@ pub(crate) const PARTS: &[Part] = &[
     },
     Part {
         name: "coverage",
-        about: "a report of the lines that make test executes",
+        about: "a report of the lines that the tests on loopback execute",
         steps: &[Script("coverage", "tests/coverage/run.sh")],
         profile: "dev",
         ..LONG
