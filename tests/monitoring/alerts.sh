@@ -34,7 +34,7 @@ SUITE=alerts
 # shellcheck source=../namespaces/clients.sh
 . ./clients.sh
 "$here/../install-packages.sh" monitoring
-prepare_lab alerts memory
+prepare_lab alerts
 chmod 711 "$WORK" # The concentrator is not root.
 declare -A member
 NAMES=(server1 server2 witness)

@@ -13,9 +13,9 @@ example() { awk -v start="\`\`\`$2\$" '/```/ { on = $0 ~ start; next } on' "../.
 mine=()
 declare -A pid
 
-# prepare_lab NAME [memory]: the folders and programs of a suite, or the suite is skipped; the network is
-# lab.sh's. With "memory" the servers' files are in memory, for suites in which a slow disk would only
-# make the servers silent.
+# prepare_lab NAME: the folders and programs of a suite, or the suite is skipped; the network is
+# lab.sh's. The servers' files are in memory, because other suites can stall the disk for longer than
+# the short leases allow.
 prepare_lab() {
   [ "$(id -u)" = 0 ] || skip "it needs root"
   { ip netns add "$LAB-probe" && ip netns exec "$LAB-probe" true; } 2>/dev/null ||
@@ -25,7 +25,7 @@ prepare_lab() {
   work_folder "$1"
   export STATE=$WORK/servers
   mkdir -p "$STATE"
-  [ "${2:-}" != memory ] || mount -t tmpfs tmpfs "$STATE"
+  mount -t tmpfs tmpfs "$STATE"
 }
 take_down() {
   [ ${#mine[@]} = 0 ] || kill "${mine[@]}" 2>/dev/null || true
@@ -160,8 +160,9 @@ release() { # PLACE PROGRAM
   esac
 }
 is_between_renewals() { # PLACE
-  awk -v now="$EPOCHREALTIME" -v most=$((LEASE / 4)) '{ age = now - $1 }
-    END { exit !(age > 1 && age < most) }' "$WORK/$1.events"
+  # dhclient can renew after 6 s of a lease of 20 s.
+  awk -v now="$EPOCHREALTIME" -v most=$((LEASE / 6)) '{ age = now - $1; address = $3 }
+    END { exit !(address != "" && age > 1 && age < most) }' "$WORK/$1.events"
 }
 is_inactive() { # ADDRESS
   local leases
@@ -170,9 +171,9 @@ is_inactive() { # ADDRESS
 # check_release PLACE PROGRAM: the client releases its address, before[PLACE], and the lease ends
 check_release() {
   # A release is sent only once, and a renewal that is still in progress would override it.
-  at_most "$LEASE" is_between_renewals "$1" || true
+  within "$LEASE" is_between_renewals "$1" || true
   release "$1" "$2"
-  # The lease has three quarters of its time left, so it cannot expire before this limit.
+  # The lease has most of its time left, so it cannot expire before this limit.
   check "$2's address is no longer active after its release" \
     at_most $((LEASE / 2)) is_inactive "${before[$1]}"
 }

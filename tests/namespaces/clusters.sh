@@ -19,7 +19,7 @@ SUITE="two clusters"
 server() { servers/leasehold.sh "$@"; }
 relay() { ./relay.sh "$@"; }
 story() { tail -n 10 "$STATE"/*.out "$STATE/relay.log" "$WORK/errors"; }
-prepare_lab clusters memory
+prepare_lab clusters
 chmod 711 "$WORK" # The concentrator is not root.
 ./lab.sh up
 inside switch ip link add south up type bridge

@@ -42,7 +42,7 @@ SUITE="access concentrator ($DRIVER, $DIALECT)"
 server() { "servers/$DRIVER.sh" "$@"; }
 relay() { ./relay.sh "$@"; }
 story() { tail -n 10 "$STATE"/*.out "$STATE/relay.log" "$WORK/errors"; }
-prepare_lab concentrator memory
+prepare_lab concentrator
 chmod 711 "$WORK" # The concentrator is not root.
 if [ "$DRIVER" = leasehold ]; then
   # As docs/operate/concentrator.md says: the giaddr for UDP, and where TCP connections come from.

@@ -19,7 +19,7 @@ SUITE="downstream"
 server() { servers/leasehold.sh "$@"; }
 relay() { ./relay.sh "$@"; }
 story() { tail -n 10 "$STATE"/*.out "$STATE/relay.log" "$WORK/errors"; }
-prepare_lab downstream memory
+prepare_lab downstream
 ../install-packages.sh monitoring
 chmod 711 "$WORK" # The concentrator is not root.
 export NETWORK_MORE=$WORK/network_more.toml

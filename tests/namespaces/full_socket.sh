@@ -17,7 +17,7 @@ SUITE="full socket"
 . ./clients.sh
 server() { servers/leasehold.sh "$@"; }
 story() { tail -n 10 "$STATE"/*.out "$WORK/errors"; }
-prepare_lab full-socket memory
+prepare_lab full-socket
 ./lab.sh up
 server fresh
 

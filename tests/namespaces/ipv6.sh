@@ -20,7 +20,7 @@ SUITE="DHCPv6 clients"
 . ./clients6.sh
 server() { servers/leasehold.sh "$@"; }
 story() { tail -n 10 "$STATE"/*.out "$STATE/relay.log" "$WORK/errors"; }
-prepare_lab ipv6 memory
+prepare_lab ipv6
 chmod 711 "$WORK"
 
 # --- The network

@@ -17,7 +17,7 @@ SUITE="irregular messages"
 . ./clients.sh
 server() { "servers/${driver:-leasehold}.sh" "$@"; }
 story() { tail -n 40 "$WORK/errors"; }
-prepare_lab irregular memory
+prepare_lab irregular
 ./lab.sh up
 
 play() { inside load python3 irregular.py play "$SEED" "$CLIENTS" >"$WORK/$driver.served"; }

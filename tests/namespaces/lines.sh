@@ -14,7 +14,7 @@ take_down() {
   server stop &>/dev/null || true
   ./lab.sh down
 }
-prepare_lab lines memory
+prepare_lab lines
 chmod 711 "$WORK" # The relay agent is not root.
 ./lab.sh up
 inside relay sysctl -qw net.ipv6.conf.default.accept_dad=0

@@ -28,7 +28,7 @@ SUITE="moving in from $OLD"
 . ./clients.sh
 server() { servers/leasehold.sh "$@"; }
 story() { tail -n 10 "$WORK"/old.out "$STATE"/*.out "$WORK"/*.log "$WORK/errors"; }
-prepare_lab moving memory
+prepare_lab moving
 FILES=$STATE/files PAGE=$PWD/../../docs/operate/moving-in.md
 mkdir -p "$STATE/old" "$FILES"
 # As the page writes it, in a folder with copies of the old server's files.

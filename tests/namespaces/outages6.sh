@@ -15,7 +15,7 @@ SUITE="DHCPv6 relay agent after server outages"
 . ./clients.sh
 take_down() { ./lab.sh down; }
 story() { tail -n 20 "$WORK"/*.out "$STATE/relay.log" "$WORK/errors"; }
-prepare_lab outages6 memory
+prepare_lab outages6
 chmod 711 "$WORK" # The relay agent is not root.
 ./lab.sh up
 ./lab.sh ipv6

@@ -12,7 +12,7 @@ SUITE="a pair without IPv4"
 . ./clients.sh
 take_down() { ./lab.sh down; }
 story() { tail -n 20 "$WORK"/*.out "$WORK/errors"; }
-prepare_lab pair6 memory
+prepare_lab pair6
 ./lab.sh up
 ./lab.sh ipv6
 

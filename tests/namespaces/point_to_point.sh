@@ -12,7 +12,7 @@ SUITE="point-to-point links"
 take_down() { ./lab.sh down; }
 story() { tail -n 20 "$WORK"/*.out "$WORK/errors"; }
 [ -c /dev/net/tun ] || skip "this machine has no TUN device"
-prepare_lab point-to-point memory
+prepare_lab point-to-point
 ./lab.sh up
 
 at() { LEASEHOLD_DATA=$STATE/$1 inside "server$1" "$LEASEHOLD_BIN" "${@:2}"; } # NUMBER COMMAND...

@@ -20,7 +20,7 @@ SUITE="prefixes" SERVER=2001:db8:ff::1 kind=$1
 server() { "servers/$kind.sh" "$@"; }
 relay() { ./relay.sh "$@"; }
 story() { tail -n 20 "$STATE"/*.out "$STATE/relay.log" "$WORK/errors"; }
-prepare_lab prefixes memory
+prepare_lab prefixes
 ../install-packages.sh monitoring
 chmod 711 "$WORK" # The concentrator is not root.
 export NETWORK_MORE=$WORK/network_more.toml

@@ -17,7 +17,7 @@ SUITE="relayed clients"
 . ./clients.sh
 server() { servers/leasehold.sh "$@"; }
 story() { tail -n 10 "$STATE"/*.out "$WORK"/*.json "$WORK/errors"; }
-prepare_lab relayed memory
+prepare_lab relayed
 ../install-packages.sh monitoring
 ./lab.sh up
 

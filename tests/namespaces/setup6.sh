@@ -12,7 +12,7 @@ SUITE="setup with IPv6"
 . ./clients.sh
 take_down() { ./lab.sh down; }
 story() { tail -n 20 "$WORK"/*.out "$WORK/errors"; }
-prepare_lab setup6 memory
+prepare_lab setup6
 ./lab.sh up
 ./lab.sh ipv6
 for number in 1 2; do inside "client$number" ip addr add "fd00:5::$number/64" dev eth0 nodad; done
