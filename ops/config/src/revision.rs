@@ -75,6 +75,15 @@ mod tests {
         assert_eq!(stored_text(&vec![0xff; 9].into()), None);
     }
 
+    /// `config apply` recognizes an unchanged file by its compressed text. If an update of the
+    /// library changes these bytes, it must compare the decompressed texts instead.
+    #[test]
+    fn a_text_compresses_to_the_same_bytes_as_in_earlier_releases() {
+        let text: String = (0..4000).map(|id| format!("[[subnet]]\nid = {id}\n")).collect();
+        let digest = Sha256::digest(&compress(&text)[..]);
+        assert_eq!(digest[..4], 0x6099_acd5_u32.to_be_bytes());
+    }
+
     #[test]
     fn the_tag_of_a_revision_is_in_its_first_line() {
         let revision = |number, text| {
